@@ -48,6 +48,12 @@ export const annotations = {
   safeToEvict: "cluster-autoscaler.kubernetes.io/safe-to-evict",
 } as const;
 
+/** Value of the label `component` on the Run of a step. */
+export const stepComponent = "workflow-step";
+
+/** The Secret whose keys are `secrets.NAME`. Workflows get no other, and this one only from a Runtime that lists it. */
+export const workflowSecrets = "workflow-secrets";
+
 /** Kept on a bound PersistentWorkspace until the agent has removed its directory. */
 export const workspaceFinalizer = "kruntimes.io/persistent-workspace-cleanup";
 

@@ -24,9 +24,17 @@ const failures = {
     "Check that the interpreter or the command exists in the image of the Runtime.",
   ],
   ExitNonZero: ["The program ended with an exit code other than 0.", "Read the logs of the Run."],
+  OutOfMemory: [
+    "The memory of the Runtime's container ran out, and this Run had most of it.",
+    "Make the program take less, raise the memory limit in the template of the Runtime, or lower its capacity.",
+  ],
+  PodOutOfMemory: [
+    "The kernel ended all Runs of the Pod for lack of memory; up to three times that costs no attempt.",
+    "Look for a Run with OutOfMemory; raise the memory limit in the template of the Runtime, or lower its capacity.",
+  ],
   AttemptLost: [
     "The executor restarted and does not know the attempt any more.",
-    "Set a retryPolicy; look for an out-of-memory kill in the Pod.",
+    "Set a retryPolicy; the last state of the container runtime in the Pod says why it ended.",
   ],
   PodDeleted: ["The Runtime Pod of the Run was deleted.", "Set a retryPolicy so that it runs again on another Pod."],
   PodEvicted: ["The Runtime Pod of the Run was evicted.", "Look at the resources of the node; set a retryPolicy."],

@@ -1,8 +1,9 @@
 import { parseDuration } from "./duration.ts";
-import type { RunPhase, RunSpec } from "./kinds/run.ts";
+import type { Run, RunPhase, RunSpec, RunStatus } from "./kinds/run.ts";
 import { type Amounts, wholeNumbers } from "./quantity.ts";
 import { finalRunFailures, type RunFailureReason } from "./reasons.ts";
 import { runPhases } from "./run-phases.ts";
+import { parseTime } from "./time.ts";
 
 /** What a Run's spec means after defaults. */
 
@@ -64,10 +65,40 @@ export function retryOf(spec: Pick<RunSpec, "retryPolicy">): Retry {
 /** Whether an attempt of that number that failed for that reason is followed by another one. */
 export function isRetried(retry: Retry, attempt: number, reason: RunFailureReason): boolean {
   if (attempt >= retry.maxAttempts || finalRunFailures.has(reason)) return false;
-  return retry.reasons.length === 0 || retry.reasons.includes(reason);
+  const names = [reason, ...(kindOf[reason] ?? [])];
+  return retry.reasons.length === 0 || names.some((name) => retry.reasons.includes(name));
+}
+
+/** A policy that names the wider reason means the narrower one, too. */
+const kindOf: Partial<Record<RunFailureReason, readonly RunFailureReason[]>> = {
+  OutOfMemory: ["ExitNonZero", "AttemptLost"],
+  PodOutOfMemory: ["AttemptLost"],
+};
+
+/** So often the memory that others took costs a Run no attempt. Not for ever: it may be the one to blame, and too quick to be seen. */
+const maxExcused = 3;
+
+/** The policy with one attempt more for each that a Run lost for the memory of others, the one that fails now included. */
+export function withExcused(
+  retry: Retry,
+  { attempts = [] }: Pick<RunStatus, "attempts">,
+  reason: RunFailureReason,
+): Retry {
+  const lost = [...attempts, { reason }].filter((attempt) => attempt.reason === "PodOutOfMemory").length;
+  const isExcused = reason === "PodOutOfMemory" && lost <= maxExcused;
+  return { ...retry, maxAttempts: retry.maxAttempts + Math.min(lost, maxExcused), ...(isExcused && { reasons: [] }) };
+}
+
+/** When the attempt of a Run is out of time, milliseconds since the epoch; undefined without a limit, and before its claim. */
+export function deadlineOf({ spec, status }: Pick<Run, "spec" | "status">): number | undefined {
+  const [timeout, start] = [timeoutOf(spec), parseTime(status?.startTime)];
+  return timeout === undefined || start === undefined ? undefined : start + timeout;
 }
 
 /** Delay in milliseconds after the failure of that attempt (from 1): doubles each time, at most 60 s. */
 export function backoffAfter(retry: Retry, attempt: number): number {
   return Math.min(maxBackoffMs, retry.backoffMs * 2 ** Math.max(0, attempt - 1));
 }
+
+/** An agent that has not ended an attempt this long after its deadline is taken for lost, milliseconds. */
+export const silenceMs = 60_000;

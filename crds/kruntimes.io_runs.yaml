@@ -856,6 +856,8 @@ spec:
                           - SourceFailed
                           - StartFailed
                           - ExitNonZero
+                          - OutOfMemory
+                          - PodOutOfMemory
                           - AttemptLost
                           - PodDeleted
                           - PodEvicted

@@ -13,6 +13,8 @@ export interface WorkspaceLayout {
   readonly uidMarker: string;
   /** Who staged which input: lets a later attempt replace what an earlier one put there. */
   readonly staged: string;
+  /** Values that steps of a job have named with `::add-mask::`, one a line. */
+  readonly masks: string;
   /** HOME of every Run in it, so that steps of a job share caches and tool settings. */
   readonly home: string;
 }
@@ -61,6 +63,7 @@ export function workspaceLayout(root: string, name: string): WorkspaceLayout {
     former: `${directory}/${reservedDirectory}`,
     uidMarker: `${reserved}/workspace-uid`,
     staged: `${reserved}/staged`,
+    masks: `${reserved}/masks`,
     home: `${reserved}/home`,
   };
 }

@@ -27,9 +27,11 @@ export function failure({ reason, message }: { reason: RunFailureReason; message
   return { kind: "Failed", reason, message };
 }
 
-export function exitOutcome({ exitCode, message }: { exitCode: number; message?: string }): FailedOutcome {
+export function exitOutcome(exit: { exitCode: number; message?: string; outOfMemory?: boolean }): FailedOutcome {
+  const { exitCode, message } = exit;
+  const reason = exit.outOfMemory ? "OutOfMemory" : "ExitNonZero";
   const text = `exit code ${exitCode}`;
-  return { ...failure({ reason: "ExitNonZero", message: message ? `${text}: ${message}` : text }), exitCode };
+  return { ...failure({ reason, message: message ? `${text}: ${message}` : text }), exitCode };
 }
 
 export function success(outputs: Outputs, artifactRefs: ArtifactRef[]): AttemptOutcome {

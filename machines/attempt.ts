@@ -35,8 +35,8 @@ export type AttemptEvent =
   | { type: "STAGED" }
   /** The executor has started the program. */
   | { type: "STARTED" }
-  /** The program has ended and nothing of its process group is left; `message` says more (a signal, OOMKilled). */
-  | { type: "EXIT"; exitCode: number; message?: string }
+  /** The program has ended and nothing of its process group is left; `message` says more (a signal, its last words). */
+  | { type: "EXIT"; exitCode: number; message?: string; outOfMemory?: boolean }
   /** The outputs are read; `artifacts` is how many files wait to be stored. */
   | { type: "COLLECTED"; outputs: Record<string, string>; artifacts: number }
   | { type: "UPLOADED"; artifactRefs: ArtifactRef[] }
@@ -155,7 +155,7 @@ const startable = base.createStateConfig({
       target: "Killing",
       actions: [assign(({ event }) => ({ outcome: failure(event) })), "kill"],
       description: "It did not start, or the executor does not know it any more: what may be left is ended first.",
-      meta: { writer: "agent", reason: ["StartFailed", "AttemptLost"] },
+      meta: { writer: "agent", reason: ["StartFailed", "AttemptLost", "OutOfMemory", "PodOutOfMemory"] },
     },
   },
 });
@@ -301,7 +301,7 @@ export const attemptMachine = base.createMachine({
             target: "Salvaging",
             actions: [assign(({ event }) => ({ outcome: exitOutcome(event) })), "collect"],
             description: "Another exit code: the attempt failed. What it wrote before is read.",
-            meta: { writer: "agent", reason: "ExitNonZero" },
+            meta: { writer: "agent", reason: ["ExitNonZero", "OutOfMemory"] },
           },
         ],
         ...startable.on,

@@ -6,7 +6,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import type { Condition } from "#api/meta.ts";
 import type { Reason, RunFailureReason, WaitingReason } from "#api/reasons.ts";
-import { backoffAfter, type Retry } from "#api/runs.ts";
+import { backoffAfter, type Retry, withExcused } from "#api/runs.ts";
 import { parseTime, timestamp } from "#api/time.ts";
 import { clip } from "./lib/text.ts";
 
@@ -76,7 +76,8 @@ export function retry(fields: RunFields, failure: Failure & { retry: Retry }): R
   };
   const due = timestamp(now + backoffAfter(failure.retry, number));
   const attempts = [...(fields.attempts ?? []), ended].slice(-attemptHistory);
-  const message = `attempt ${number} of ${failure.retry.maxAttempts} failed (${reason}: ${failure.message}); the next one starts after ${due}`;
+  const { maxAttempts } = withExcused(failure.retry, fields, reason);
+  const message = `attempt ${number} of ${maxAttempts} failed (${reason}: ${failure.message}); the next one starts after ${due}`;
   return wait({ ...rest, attempts, nextAttemptTime: due }, { reason: "BackingOff", message, now });
 }
 

@@ -3,7 +3,7 @@ import { jsonEqual } from "#api/json.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { type RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import type { RunFailureReason, WaitingReason } from "#api/reasons.ts";
-import { isRetried, type Retry } from "#api/runs.ts";
+import { isRetried, type Retry, withExcused } from "#api/runs.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
 import { stored } from "./lib/persist.ts";
 import { clip } from "./lib/text.ts";
@@ -77,7 +77,11 @@ const base = setup({
     isDue: ({ context }, { now }: { now: number }) => moves.isDue(context.status, now),
     /** The policy has an attempt left and the reason is one that may be retried. */
     retryAllowed: ({ context }, failure: { reason: RunFailureReason; retry: Retry }) =>
-      isRetried(failure.retry, context.status.attempt ?? 0, failure.reason),
+      isRetried(
+        withExcused(failure.retry, context.status, failure.reason),
+        context.status.attempt ?? 0,
+        failure.reason,
+      ),
     /** The attempt ran into spec.timeout. */
     ranOutOfTime: (_, { reason }: { reason: RunFailureReason }) => reason === "Timeout",
     /** The address is not the one that stands there. */
@@ -246,6 +250,8 @@ export const runMachine = base.createMachine({
                 "SourceFailed",
                 "StartFailed",
                 "ExitNonZero",
+                "OutOfMemory",
+                "PodOutOfMemory",
                 "AttemptLost",
                 "ArtifactStoreUnavailable",
               ],
@@ -269,6 +275,8 @@ export const runMachine = base.createMachine({
                 "ArtifactInputFailed",
                 "StartFailed",
                 "ExitNonZero",
+                "OutOfMemory",
+                "PodOutOfMemory",
                 "AttemptLost",
                 "OutputsInvalid",
                 "OutputsTooLarge",

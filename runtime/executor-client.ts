@@ -57,6 +57,8 @@ export interface ExecuteRequest extends ExecutionId {
   readonly input?: boolean;
   /** The program gets a terminal of this size, whose output is all of `stdout`. */
   readonly terminal?: TerminalSize;
+  /** What the program leaves behind lives on until {@link ExecutorClient.cancel} comes with this name as its `runUid`. */
+  readonly backgroundOwner?: string;
 }
 
 /** Why the platform killed an execution. The decision is the agent's; the executor only remembers it. */
@@ -78,7 +80,7 @@ export interface ExecutionExit {
   readonly exitCode?: number;
   /** For example `SIGKILL`; absent when the process exited by itself. */
   readonly signal?: string;
-  /** A hint: the kernel's OOM killer was active in the container while this execution ran, and its end fits that. */
+  /** It was killed for the memory that it took, as far as the executor can tell. */
   readonly outOfMemory: boolean;
   /** Processes that outlived the main process and were killed before the end was reported. */
   readonly leftoverProcesses: number;
@@ -125,6 +127,12 @@ export interface ExecutorHealth {
   readonly bootTime: number;
   /** Whether it runs operations of sessions. A Custom server may not. */
   readonly operations?: boolean;
+  /** Those for which processes may be left: see {@link ExecuteRequest.backgroundOwner}. Absent where none ever are. */
+  readonly backgroundOwners?: readonly string[];
+  /** When memory runs out the kernel ends the whole container. */
+  readonly oomGroup?: boolean;
+  /** UID of the Run that had most of the memory when the boot before this one ended; empty or absent when it is not known. */
+  readonly largestBefore?: string;
 }
 
 /**

@@ -73,7 +73,7 @@ export class SimulatedExecutor implements ExecutorClient {
     return this.#bootId;
   }
 
-  setHealth(health: { healthy: boolean; message: string }): void {
+  setHealth(health: Omit<ExecutorHealth, "bootId" | "bootTime">): void {
     this.#health = health;
   }
 

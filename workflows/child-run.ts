@@ -1,7 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
 import type { Run, RunArtifactInput } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { apiVersion } from "#api/labels.ts";
+import { apiVersion, stepComponent } from "#api/labels.ts";
 import { childRunName } from "#api/names.ts";
 import { runs } from "#api/resources.ts";
 import type { CannotStartReason } from "#machines/step-status.ts";
@@ -65,7 +65,7 @@ export function childRun(input: ChildRunInput): ChildRunResult {
   const run: Run = {
     apiVersion,
     kind: runs.kind,
-    metadata: childMeta(childRunNameOf(input), "workflow-step", { owner, job, jobAttempt, runtime, step: name }),
+    metadata: childMeta(childRunNameOf(input), stepComponent, { owner, job, jobAttempt, runtime, step: name }),
     spec: {
       runtime,
       source: { inline: withProgram(compiled.script.source, shell, input.language) },

@@ -1,8 +1,9 @@
 import type { EnvVar } from "#api/kinds/run.ts";
+import { workflowSecrets } from "#api/labels.ts";
 import type { Expression } from "./expressions/compile.ts";
 import { type ContextValues, evaluateExpression, evaluateTemplate } from "./expressions/evaluate.ts";
 import { limits } from "./expressions/limits.ts";
-import { SecretReference, workflowSecrets } from "./expressions/secrets.ts";
+import { SecretReference } from "./expressions/secrets.ts";
 import type { EnvPlan } from "./plan.ts";
 import type { Script } from "./script/compile-script.ts";
 import { encodeWords } from "./script/words.ts";

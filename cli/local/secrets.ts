@@ -1,9 +1,11 @@
 /** `--secret` and `--secret-file` of `krt local run`. */
+
 import { parseEnv } from "node:util";
 import type { Runtime } from "#api/kinds/runtime.ts";
+import { workflowSecrets } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
 import { secrets } from "#kube/builtin.ts";
-import { secretNamedBy, workflowSecrets } from "#workflows/expressions/secrets.ts";
+import { secretNamedBy } from "#workflows/expressions/secrets.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import type { Manifest } from "../manifests/manifest.ts";

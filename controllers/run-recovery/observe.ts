@@ -1,5 +1,5 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
-import { isTerminal, retryOf, timeoutOf } from "#api/runs.ts";
+import { isTerminal, retryOf, silenceMs, timeoutOf } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded, isEvicted, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
@@ -16,9 +16,6 @@ export interface Seen {
    */
   readonly runningSince: number | undefined;
 }
-
-/** An agent that has not ended an attempt this long after its timeout is silent. */
-const silenceMs = 60_000;
 
 /**
  * S1  Scheduled or Running, Pod gone, replaced, ended, or long past its grace period -> POD_LOST

@@ -13,6 +13,7 @@ import { AttemptRunner, type RunnerContext } from "./attempt-runner.ts";
 import { fits } from "./capacity.ts";
 import type { AgentDeps } from "./deps.ts";
 import { forgetAttempt, killAttempt } from "./execute.ts";
+import { createJobEnder, isOver } from "./jobs.ts";
 import { Semaphore } from "./semaphore.ts";
 import type { Service } from "./service.ts";
 import { removeStrayFiles } from "./stray-files.ts";
@@ -109,6 +110,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       return done;
     },
   });
+  const jobEnder = createJobEnder(deps, workspaces);
   let caughtUp = false;
   let draining = false;
   let ready = false;
@@ -123,8 +125,10 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     runners.get(old.metadata.uid ?? "")?.observe(undefined);
     cleanUp(old.spec.workspace?.name);
   });
-  workspaceInformer.onChange((_, workspace) => {
-    if (workspace !== undefined) cleanUp(workspace.metadata.name);
+  workspaceInformer.onChange((old, workspace) => {
+    if (workspace === undefined) return;
+    if (old !== undefined && !isOver(old) && isOver(workspace)) jobEnder.enqueue(workspace.metadata.name);
+    cleanUp(workspace.metadata.name);
   });
 
   function isReferenced(name: string): boolean {
@@ -280,6 +284,8 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
         const health = await executor.health(life.signal);
         healthy = health.healthy;
         for (const runner of runners.values()) runner.noteExecutor(health.bootId);
+        // For jobs that ended while no agent was there, or before their last step did.
+        for (const job of health.backgroundOwners ?? []) jobEnder.enqueue(job);
       } catch (error) {
         logger.debug("the executor does not answer", { error });
       }
@@ -317,6 +323,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       caughtUp = true;
       for (const run of runInformer.values()) consider(run);
       cleaner.start(life.signal);
+      jobEnder.start(life.signal);
       void watchHealth();
       if (store !== undefined) void sweep(store);
     },

@@ -1,7 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { Amounts } from "#api/quantity.ts";
-import { isTerminal, requestsOf, retryOf, timeoutOf } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
+import { deadlineOf, isTerminal, requestsOf, retryOf } from "#api/runs.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { removeRun } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
@@ -16,13 +15,21 @@ import {
 import { type AttemptOutcome, failure, outcomeEvent, withoutOutputs } from "#machines/attempt-outcome.ts";
 import { step } from "#machines/lib/settle.ts";
 import type { ExecuteRequest, ExecutionId } from "#runtime/executor-client.ts";
-import { secretPatterns } from "#runtime/logs/masker.ts";
-import { RunLog } from "#runtime/logs/run-log.ts";
-import { maskedLogger, type TextMask, textMask } from "#runtime/logs/text-mask.ts";
-import { programEnvironment, secretsNow } from "#runtime/references/environment.ts";
+import { maskedLogger } from "#runtime/logs/text-mask.ts";
+import { programEnvironment } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
+import { AttemptLog } from "./attempt-log.ts";
 import type { AgentDeps, Pools } from "./deps.ts";
-import { executeRequest, exitEvent, follow, forgetAttempt, killAttempt, nextExecutor, start } from "./execute.ts";
+import {
+  executeRequest,
+  exitEvent,
+  follow,
+  forgetAttempt,
+  killAttempt,
+  lossEvent,
+  nextExecutor,
+  start,
+} from "./execute.ts";
 import { loadFailure } from "./functions/create.ts";
 import { patiently } from "./patience.ts";
 import { layoutOf, type Prepared, prepare } from "./prepare.ts";
@@ -70,11 +77,7 @@ export class AttemptRunner {
   #layout: RunLayout;
   /** Set by the preparation, which always comes before the start in this process. */
   #prepared: Prepared | undefined;
-  /** Values of Secrets that the program has. */
-  #secrets: readonly string[] = [];
-  /** Takes them out of every text that leaves the agent, but for the log, which has a masker of its own. */
-  #mask: TextMask = (text) => text;
-  #log: RunLog | undefined;
+  readonly #log: AttemptLog;
   #host: ServiceHost | undefined;
   /** Aborts the effect under way. */
   #work = new AbortController();
@@ -93,7 +96,8 @@ export class AttemptRunner {
     this.runUid = run.metadata.uid ?? "";
     this.epoch = run.status?.assignmentEpoch ?? 0;
     this.requests = requestsOf(run.spec) ?? {};
-    const logger = maskedLogger(context.deps.logger, (text) => this.#mask(text));
+    this.#log = new AttemptLog(context.deps);
+    const logger = maskedLogger(context.deps.logger, (text) => this.#log.mask(text));
     this.#context = { ...context, deps: { ...context.deps, logger } };
     this.#run = run;
     // A Run that is Scheduled gets the next number by its claim.
@@ -135,10 +139,9 @@ export class AttemptRunner {
   resume(event: AttemptEvent, bootId: string, exitTime: number | undefined): void {
     this.#bootId = bootId;
     this.#send(event);
-    if (this.#snapshot.value === "Executing")
-      this.#followProgram("the agent restarted; earlier records are in the log before");
+    if (this.#snapshot.value === "Executing") this.#followProgram();
     // What counts is when the program ended, however long nobody was there to see it.
-    const deadline = this.#deadline() ?? Number.POSITIVE_INFINITY;
+    const deadline = deadlineOf(this.#run) ?? Number.POSITIVE_INFINITY;
     if ((exitTime ?? this.#context.deps.clock.now()) > deadline) this.#timeOut();
     else if (exitTime === undefined) this.#armTimeout();
     this.observe(this.#run);
@@ -198,7 +201,7 @@ export class AttemptRunner {
       case "prepare":
         this.#answer(async (signal) => {
           this.#prepared = await prepare(deps, pools, workspaces, this.#run, this.#layout, signal);
-          this.#keepSecret(this.#prepared.variables?.secrets ?? []);
+          this.#log.keepSecret(this.#prepared.variables?.secrets ?? []);
           return this.#prepared.event;
         });
         return;
@@ -213,10 +216,10 @@ export class AttemptRunner {
         });
         return;
       case "collect":
-        this.#answer(() => collect(deps, this.#layout, this.#secrets));
+        this.#answer(() => collect(deps, this.#layout, this.#log.secrets));
         return;
       case "upload":
-        this.#answer((signal) => upload(deps, pools, this.#run, this.#layout, this.#secrets, signal));
+        this.#answer((signal) => upload(deps, pools, this.#run, this.#layout, this.#log.secrets, signal));
         return;
       case "kill":
         this.#kill();
@@ -313,7 +316,7 @@ export class AttemptRunner {
     const masked = (now: number) => {
       const event = eventAt(now);
       return "message" in event && event.message !== undefined
-        ? { ...event, message: this.#mask(event.message) }
+        ? { ...event, message: this.#log.mask(event.message) }
         : event;
     };
     const written = await writeMove(deps, this.#run, masked, isDone, life);
@@ -321,21 +324,9 @@ export class AttemptRunner {
     return written;
   }
 
-  #keepSecret(secrets: readonly string[]): void {
-    this.#secrets = secrets;
-    this.#mask = textMask(secrets);
-  }
-
-  /** When the attempt is out of time, milliseconds since the epoch; undefined without a limit. */
-  #deadline(): number | undefined {
-    const timeout = timeoutOf(this.#run.spec);
-    const started = parseTime(this.#run.status?.startTime);
-    return timeout === undefined || started === undefined ? undefined : started + timeout;
-  }
-
   #armTimeout(): void {
     const { clock } = this.#context.deps;
-    const deadline = this.#deadline();
+    const deadline = deadlineOf(this.#run);
     if (deadline === undefined) return;
     this.#cancelTimeout?.();
     this.#cancelTimeout = clock.after(Math.max(0, deadline - clock.now()), () => this.#timeOut());
@@ -344,27 +335,6 @@ export class AttemptRunner {
   #timeOut(): void {
     if (this.#snapshot.value !== "Killing") this.#killCause = "timed-out";
     this.#send({ type: "TIMEOUT", message: `the attempt ran longer than ${this.#run.spec.timeout}` });
-  }
-
-  #openLog(): RunLog {
-    const { deps } = this.#context;
-    this.#log ??= new RunLog({
-      runUid: this.runUid,
-      attempt: this.#attempt,
-      sink: deps.sink,
-      clock: deps.clock,
-      limits: deps.logLimits,
-      secrets: secretPatterns(this.#secrets),
-    });
-    return this.#log;
-  }
-
-  /** After a restart: the values that are to be masked, as they are now. False when one is not there any more. */
-  async #recallSecrets(): Promise<boolean> {
-    const { references, self } = this.#context.deps;
-    const { secrets, isComplete } = await secretsNow(this.#run.spec, new Lookup(references, self.runtime));
-    this.#keepSecret(secrets);
-    return isComplete;
   }
 
   /** What takes requests for the Run; undefined while none are taken. */
@@ -380,7 +350,7 @@ export class AttemptRunner {
 
   /** Puts a session or function in place. */
   async #serve(base: ExecuteRequest): Promise<AttemptEvent> {
-    const place = { layout: this.#layout, log: () => this.#openLog() };
+    const place = { layout: this.#layout, log: () => this.#log.open(this.id) };
     this.#host = createService(this.#context.deps, this.#run, base, place, async (eventAt, isDone) => {
       const written = await this.#write(eventAt, isDone);
       if (written.kind === "written") this.#run = written.run;
@@ -403,7 +373,7 @@ export class AttemptRunner {
         this.#run.spec,
         new Lookup(this.#context.deps.references, this.#context.deps.self.runtime),
       );
-      this.#keepSecret(variables.secrets);
+      this.#log.keepSecret(variables.secrets);
       const { deps } = this.#context;
       const answer = await this.#serve(
         executeRequest(deps, this.#run, this.#attempt, this.#bootId, this.#layout, { variables }),
@@ -417,7 +387,7 @@ export class AttemptRunner {
   }
 
   /** The program's output and end; goes on while it is being killed, so that its last words are logged. */
-  #followProgram(notice?: string): void {
+  #followProgram(): void {
     const { deps, life } = this.#context;
     if (isService(this.#run)) {
       this.#followService().catch((thrown) => {
@@ -427,10 +397,7 @@ export class AttemptRunner {
     }
     this.#track(async () => {
       try {
-        const lost = this.#prepared === undefined && !(await this.#recallSecrets());
-        const log = this.#openLog();
-        if (notice !== undefined) await log.system(notice);
-        if (lost) await log.system("a Secret of this Run is gone: if the program prints its value, it is not masked");
+        const log = await this.#log.openFor(this.#run, this.id);
         const end = await follow(deps, this.id, log, life);
         // Whoever starts a server in one step and misses it in the next finds the reason here.
         if ("exit" in end && end.exit.cause === "exited" && end.exit.leftoverProcesses > 0) {
@@ -449,7 +416,7 @@ export class AttemptRunner {
           return;
         }
         if ("lost" in end) {
-          this.#send({ type: "FAILED", reason: "AttemptLost", message: end.lost });
+          this.#send(await lossEvent(deps, this.#run, end.lost, life));
           return;
         }
         // After a restart of the agent the executor's record is all that says why the program was killed.

@@ -1,5 +1,7 @@
 import { constants } from "node:os";
 import type { Run } from "#api/kinds/run.ts";
+import { podContainers } from "#api/pod-layout.ts";
+import { parseTime } from "#api/time.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { sleep } from "#kube/ports.ts";
 import type { AttemptEvent } from "#machines/attempt.ts";
@@ -17,6 +19,8 @@ import {
 import { Printed } from "#runtime/logs/printed.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { type AgentDeps, killGraceMs } from "./deps.ts";
+import { jobOf } from "./jobs.ts";
+import { lastEnd } from "./last-end.ts";
 import { patiently } from "./patience.ts";
 import type { Prepared } from "./prepare.ts";
 
@@ -31,7 +35,9 @@ export function executeRequest(
   layout: RunLayout,
   { script, variables }: Pick<Prepared, "script" | "variables">,
 ): ExecuteRequest {
+  const backgroundOwner = jobOf(run);
   return {
+    ...(backgroundOwner !== undefined && { backgroundOwner }),
     runUid: run.metadata.uid ?? "",
     attempt,
     bootId,
@@ -158,6 +164,22 @@ function askExecutor<T>(deps: AgentDeps, signal: AbortSignal, work: () => Promis
   return patiently(work, { clock, random, signal, isTransient: isUnavailable, baseMs: 20, maxMs: 1000 });
 }
 
+/** The event of an attempt that went down with its executor; if memory was the cause, it says whose. */
+export async function lossEvent(
+  deps: AgentDeps,
+  run: Run,
+  message: string,
+  signal: AbortSignal,
+): Promise<AttemptEvent> {
+  const { oomGroup, largestBefore } = await askExecutor(deps, signal, () => deps.executor.health(signal));
+  const end = oomGroup ? await lastEnd(deps, podContainers.runtime, parseTime(run.status?.startTime) ?? 0) : undefined;
+  if (end?.reason !== "OOMKilled") return { type: "FAILED", reason: "AttemptLost", message };
+  const what = "the kernel ended the container of the Runtime with all its Runs (OOMKilled)";
+  return largestBefore === run.metadata.uid
+    ? { type: "FAILED", reason: "OutOfMemory", message: `${what}, and this one had most of the memory` }
+    : { type: "FAILED", reason: "PodOutOfMemory", message: what };
+}
+
 /** The exit of a program as the event of its attempt. */
 export function exitEvent(exit: ExecutionExit, log: RunLog): AttemptEvent {
   if (exit.cause === "start-failed") return { type: "FAILED", reason: "StartFailed", message: exit.message };
@@ -169,7 +191,8 @@ export function exitEvent(exit: ExecutionExit, log: RunLog): AttemptEvent {
     exit.message || undefined,
     log.stderrTail() || undefined,
   ];
-  return { type: "EXIT", exitCode: exitCodeOf(exit), message: how.filter((part) => part !== undefined).join(": ") };
+  const message = how.filter((part) => part !== undefined).join(": ");
+  return { type: "EXIT", exitCode: exitCodeOf(exit), message, outOfMemory: exit.outOfMemory };
 }
 
 /** As in shells: 128 and the number of the signal for a program that a signal ended. */

@@ -1,7 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
 import { hash8 } from "#api/hash.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { timeoutOf } from "#api/runs.ts";
+import { deadlineOf, silenceMs } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { FilesError } from "#files/port.ts";
@@ -89,19 +89,12 @@ async function countArtifacts(deps: AgentDeps, layout: RunLayout): Promise<numbe
   }
 }
 
-/**
- * How long after its time limit a Run may go on storing artifacts, milliseconds: 60 s after the limit the controller takes an agent
- * that has said nothing for lost, and the Run away from it.
- */
-const afterLimitMs = 50_000;
-/** An agent that was restarted after that still tries for so long. */
-const leastMs = 5000;
+/** How long after its time limit a Run may go on storing artifacts, milliseconds: its end is written before the controller takes it away. */
+const afterLimitMs = silenceMs - 10_000;
 
 /** When storing artifacts is given up, milliseconds since the epoch; never without a time limit. */
 function uploadDeadline(run: Run, now: number): number {
-  const timeout = timeoutOf(run.spec);
-  if (timeout === undefined) return Number.POSITIVE_INFINITY;
-  return Math.max((parseTime(run.status?.startTime) ?? now) + timeout + afterLimitMs, now + leastMs);
+  return Math.max((deadlineOf(run) ?? Number.POSITIVE_INFINITY) + afterLimitMs, now + leastMs);
 }
 
 /**
@@ -169,22 +162,18 @@ function impatient(
   signal: AbortSignal,
   hold: (work: Promise<unknown>) => void,
 ): ArtifactStore | undefined {
-  const timeout = timeoutOf(run.spec);
-  const start = parseTime(run.status?.startTime) ?? clock.now();
-  const leftMs = () => (timeout === undefined ? storePatienceMs : start + timeout - clock.now());
+  const leftMs = () => (deadlineOf(run) ?? Number.POSITIVE_INFINITY) - clock.now();
   const stallMs = () => Math.min(storePatienceMs, Math.max(minStallMs, leftMs()));
   return store === undefined ? undefined : impatientStore(store, { clock, signal, stallMs, hold });
 }
 
 function whileStoreIsDown<T>(deps: AgentDeps, run: Run, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-  const timeout = timeoutOf(run.spec);
-  const start = parseTime(run.status?.startTime) ?? deps.clock.now();
   return patiently(work, {
     clock: deps.clock,
     random: deps.random,
     signal,
     isTransient: mayHeal,
-    until: timeout === undefined ? deps.clock.now() + storePatienceMs : start + timeout,
+    until: deadlineOf(run) ?? deps.clock.now() + storePatienceMs,
     baseMs: 200,
     maxMs: 10_000,
   });

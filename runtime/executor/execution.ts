@@ -1,10 +1,11 @@
 /** One execution from its start until nothing of it is left. */
 import { sleep } from "#kube/ports.ts";
+import type { Background } from "#runtime/executor/background.ts";
 import { environmentOf, type Marks } from "#runtime/executor/environment.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import { argvOf, type StartFailure, startFailure } from "#runtime/executor/interpreter.ts";
 import { anyLeft, type Grace, type KillTarget, type KillWorld, killAll } from "#runtime/executor/kill.ts";
-import { looksOutOfMemory } from "#runtime/executor/oom.ts";
+import type { Memory, MemoryAccount } from "#runtime/executor/memory/port.ts";
 import type { PipeSource } from "#runtime/executor/pipes.ts";
 import { type ProcessListener, type RunningProcess, startProcess } from "#runtime/executor/process.ts";
 import { startOnTerminal } from "#runtime/executor/terminal.ts";
@@ -28,7 +29,8 @@ export interface ExecutionWorld extends KillWorld {
   /** Command prefix for scripts of requests that bring none. */
   readonly interpreter: readonly string[];
   readonly retainedBytes: number;
-  readonly countOomKills: () => number | undefined;
+  readonly memory: Memory;
+  readonly background: Background;
 }
 
 /** How long processes that the first one left behind may take to end by themselves, then between SIGTERM and SIGKILL. */
@@ -51,7 +53,7 @@ export class Execution implements ProcessListener {
   readonly #request: ExecuteRequest;
   readonly #world: ExecutionWorld;
   readonly #startTime: number;
-  readonly #oomKillsBefore: number | undefined;
+  readonly #memory: MemoryAccount;
   readonly #closed = Promise.withResolvers<void>();
   readonly #ended = Promise.withResolvers<void>();
   readonly #leaderExited = new AbortController();
@@ -70,7 +72,7 @@ export class Execution implements ProcessListener {
     this.#request = request;
     this.#world = world;
     this.#startTime = world.clock.now();
-    this.#oomKillsBefore = world.countOomKills();
+    this.#memory = world.memory.open(this.id);
     this.log = new EventLog(world.retainedBytes, () => this.#continue());
   }
 
@@ -146,9 +148,10 @@ export class Execution implements ProcessListener {
     const command = { file, args, env, workingDir, ...(input && { input }) };
     for (let tries = 1; ; tries++) {
       try {
+        const pipes = terminal === undefined ? await this.#world.pipes.take() : undefined;
         this.#process =
           terminal === undefined
-            ? await startProcess(command, await this.#world.pipes.take(), this)
+            ? await this.#memory.within(() => startProcess(command, pipes, this))
             : await startOnTerminal(command, terminal, this);
         this.log.started(this.#world.clock.now());
         return;
@@ -167,11 +170,14 @@ export class Execution implements ProcessListener {
 
   /** The first process has ended: see that the rest does too, take what is left of the output, record the end. */
   async #settle(cause: ExitCause, end: { exitCode: number } | { signal: string }): Promise<void> {
-    const outOfMemory = cause === "exited" && this.#outOfMemory(end);
+    const outOfMemory = cause === "exited" && this.#memory.ranOut(end);
     if (this.id.operation === undefined) await this.#windDown();
+    const owner = this.#request.backgroundOwner;
     let leftoverProcesses = 0;
     if (this.#killing !== undefined) {
       await this.#killing.done;
+    } else if (owner !== undefined) {
+      this.#world.background.keep(this.id, { owner, target: this.#quiet() ? undefined : this.#target() });
     } else if (this.id.operation === undefined && !this.#quiet()) {
       const grace = { due: this.#world.clock.monotonic() + leftoverKillGraceMs };
       leftoverProcesses = await killAll(this.#target(), grace, this.#world);
@@ -179,7 +185,6 @@ export class Execution implements ProcessListener {
     this.#takeResidue();
     await this.#closedWithin(residueMs);
     this.#process?.abandonOutput();
-    await this.#closed.promise;
     this.#end({ cause, ...end, outOfMemory, leftoverProcesses, message: leftoverMessage(leftoverProcesses) });
   }
 
@@ -235,10 +240,6 @@ export class Execution implements ProcessListener {
     this.#process?.resume();
   }
 
-  #outOfMemory(end: { exitCode?: number; signal?: string }): boolean {
-    return looksOutOfMemory(this.#oomKillsBefore, this.#world.countOomKills(), end);
-  }
-
   #target(): KillTarget {
     const owns = (marks: Marks) =>
       marks.executor === this.#world.executor && executionKey(marks) === executionKey(this.id);
@@ -252,6 +253,7 @@ export class Execution implements ProcessListener {
 
   #end(exit: ExecutionExit): void {
     const time = this.#world.clock.now();
+    this.#memory.close();
     this.#exit = { exit, time };
     this.log.exited(time, exit);
     this.#ended.resolve();

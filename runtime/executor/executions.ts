@@ -54,7 +54,10 @@ export class Executions {
       return { alreadyRunning: true };
     }
     if (this.#over.has(request)) throw new AttemptOverError(request);
-    this.#over.add({ runUid: request.runUid, attempt: request.attempt - 1 });
+    const before = { runUid: request.runUid, attempt: request.attempt - 1 };
+    this.#over.add(before);
+    // A server of the attempt before would keep its port from this one.
+    void this.#world.background.endOf(before, 0);
     const execution = new Execution(request, this.#world);
     this.#table.set(key, execution);
     void execution.ended.then(() => this.#planSweep());
@@ -89,6 +92,11 @@ export class Executions {
   }
 
   async cancel(id: ExecutionId, graceMs: number, cause: KillCause): Promise<void> {
+    const { background } = this.#world;
+    if (background.owners.includes(id.runUid)) {
+      await background.endFor(id.runUid, graceMs);
+      return this.#planSweep();
+    }
     this.#over.add(id);
     const live = this.#of(id).filter((execution) => !execution.over);
     await Promise.all(live.map((execution) => execution.kill(graceMs, cause)));
@@ -123,7 +131,8 @@ export class Executions {
     this.#stopping = true;
     this.#cancelSweep?.();
     await Promise.all([...this.#table.values()].map((execution) => execution.kill(graceMs, "executor-stopped")));
-    await this.#sweeping;
+    const { background } = this.#world;
+    await Promise.all([this.#sweeping, ...background.owners.map((owner) => background.endFor(owner, graceMs))]);
     const due = this.#world.clock.monotonic() + graceMs;
     await killAll({ owns: (marks) => this.#isOurs(marks) }, { due }, this.#world);
   }
@@ -152,7 +161,7 @@ export class Executions {
   #isLive(marks: Marks): boolean {
     // What a command of a session leaves in the background is there until the session ends.
     if (marks.operation !== undefined) return !this.#over.has({ runUid: marks.runUid, attempt: marks.attempt });
-    return this.#table.get(executionKey(marks))?.over === false;
+    return this.#table.get(executionKey(marks))?.over === false || this.#world.background.has(marks);
   }
 }
 

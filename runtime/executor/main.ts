@@ -6,11 +6,12 @@ import { constants } from "node:os";
 import { dirname, resolve } from "node:path";
 import type { Clock, Logger } from "#kube/ports.ts";
 import { systemClock } from "#kube/system-clock.ts";
+import { Background } from "#runtime/executor/background.ts";
 import type { ExecutionWorld } from "#runtime/executor/execution.ts";
 import { Executions } from "#runtime/executor/executions.ts";
 import { findInterpreter, type InterpreterName } from "#runtime/executor/interpreter.ts";
 import { killAll } from "#runtime/executor/kill.ts";
-import { oomCounter } from "#runtime/executor/oom.ts";
+import { systemMemory } from "#runtime/executor/memory/system.ts";
 import { NamedPipes } from "#runtime/executor/pipes.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { serve } from "#runtime/executor/server.ts";
@@ -54,6 +55,9 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   const path = containerEnv.PATH;
   const bootId = randomUUID();
   const bootTime = clock.now();
+  // Before any process is started, which would stand in the way of dividing the cgroup.
+  const { memory, ...ofMemory } = systemMemory(`${socketPath}.largest`, clock, log);
+  const background = new Background({ clock, processes: systemProcesses });
   const pipes = new NamedPipes(`${socketPath}.pipes`, path);
   const world: ExecutionWorld = {
     clock,
@@ -63,7 +67,8 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     containerEnv,
     interpreter: findInterpreter(options, path).command,
     retainedBytes: options.retainedBytes ?? retainedBytes,
-    countOomKills: oomCounter(),
+    memory,
+    background,
   };
   const executions = new Executions(bootId, world);
   const found = await executions.clearPredecessors();
@@ -72,7 +77,15 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   let stopping: Promise<void> | undefined;
   const health = (): ExecutorHealth => {
     const problem = stopping === undefined ? findInterpreter(options, path).problem : "the executor is stopping";
-    return { healthy: problem === undefined, message: problem ?? "", bootId, bootTime, operations: true };
+    return {
+      healthy: problem === undefined,
+      message: problem ?? "",
+      bootId,
+      bootTime,
+      operations: true,
+      backgroundOwners: background.owners,
+      ...ofMemory,
+    };
   };
   const server = await serve({ socketPath, executions, health, log, clock }).catch(async (error) => {
     await pipes.close();
@@ -82,6 +95,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   return {
     bootId,
     stop(graceMs) {
+      memory.stop?.();
       stopping ??= executions
         .stop(graceMs)
         .then(() => server.close(goodbyeMs))

@@ -1,9 +1,9 @@
 /** Adapter: starts one process and reads its output. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync } from "node:fs";
 import { Socket } from "node:net";
 import type { Readable } from "node:stream";
-import type { Pipe } from "#runtime/executor/pipes.ts";
+import { BlockingEnds } from "#runtime/executor/blocking.ts";
+import { closePipe, type Pipe } from "#runtime/executor/pipes.ts";
 import { ProcessInput } from "#runtime/executor/process-input.ts";
 import type { OutputStream } from "#runtime/executor-client.ts";
 
@@ -29,7 +29,7 @@ export interface RunningProcess {
   /** Reads no output for now; a process that writes more than a pipe holds stands still. */
   pause(): void;
   resume(): void;
-  /** Gives up reading; `closed` follows. */
+  /** Tells no more output. What lives on may go on printing, and is not ended by SIGPIPE. */
   abandonOutput(): void;
   /** Absent where standard input is /dev/null. */
   readonly input?: ProcessInput;
@@ -55,23 +55,28 @@ export async function startProcess(
       stdio: [command.input ? "pipe" : "ignore", pipes?.[0].writeEnd ?? "pipe", pipes?.[1].writeEnd ?? "pipe"],
     });
   } catch (error) {
-    for (const pipe of pipes ?? []) closeSync(pipe.readEnd);
+    for (const pipe of pipes ?? []) closePipe(pipe);
     throw error;
-  } finally {
-    for (const pipe of pipes ?? []) closeSync(pipe.writeEnd); // the child has its own, and its end must be the end
   }
   const { pid } = child;
   if (pid === undefined) {
-    for (const pipe of pipes ?? []) closeSync(pipe.readEnd);
+    for (const pipe of pipes ?? []) closePipe(pipe);
     throw await new Promise<Error>((resolve) => child.once("error", resolve));
   }
   child.on("error", () => {}); // of signals sent through the child object, which we never do
-  child.on("exit", (code, signal) => listener.exited(code, signal));
+  const ends = new BlockingEnds(pipes?.map(({ writeEnd }) => writeEnd) ?? []);
+  child.on("exit", (code, signal) => {
+    ends.close();
+    listener.exited(code, signal);
+  });
   const streams = [streamOf(child.stdout, pipes?.[0]), streamOf(child.stderr, pipes?.[1])];
   let open = streams.length;
   for (const [index, stream] of streams.entries()) {
     const name = index === 0 ? "stdout" : "stderr";
-    stream.on("data", (bytes: Buffer) => listener.output(name, bytes));
+    stream.on("data", (bytes: Buffer) => {
+      ends.look();
+      listener.output(name, bytes);
+    });
     stream.on("error", () => {}); // a reset of the other side is its end, and `close` follows
     stream.on("close", () => {
       if (--open === 0) listener.closed();
@@ -86,7 +91,7 @@ export async function startProcess(
       for (const stream of streams) stream.resume();
     },
     abandonOutput() {
-      for (const stream of streams) stream.destroy();
+      for (const stream of streams) stream.removeAllListeners("data").resume();
     },
     ...(child.stdin !== null && { input: new ProcessInput(child.stdin) }),
   };

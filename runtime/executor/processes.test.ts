@@ -291,3 +291,41 @@ async function standsStill(id: ExecutionId): Promise<boolean> {
   if (leader === undefined) return false;
   return (await readFile(`/proc/${leader.pid}/wchan`, "latin1")).includes("pipe");
 }
+
+test("a large output gets through beside a Node in the background, which has made the pipe non-blocking", async () => {
+  const server = `${process.execPath} -e 'console.log(1); setInterval(() => {}, 1000)'`;
+  const script = `${server} & until [ -e go ]; do sleep 0.01; done; head -c 3000000 /dev/zero | cat; code=$?; kill $!; exit $code`;
+  const id = await startScript(script);
+  await printedNumbers(id, 1);
+  await writeFile(`${directory}/go`, "");
+  const { exitCode, stdout, stderr } = await outcome(id);
+  expect([exitCode, stderr, stdout.replace("1\n", "").length]).toEqual([0, "", 3_000_000]);
+});
+
+test("the pipe blocks again also when who made it non-blocking prints nothing", async () => {
+  const silent = `${process.execPath} -e 'process.stdout.isTTY; process.kill(process.pid, "SIGKILL")' || true`;
+  const id = await startScript(
+    `exec 2>&-; ${silent}; while grep -q '^flags.*4001$' /proc/$$/fdinfo/1; do sleep 0.01; done`,
+  );
+  expect(await outcome(id)).toMatchObject({ exitCode: 0 });
+});
+
+test.each([
+  ["in its group", "sleep 100 & echo $!"],
+  ["that hid", "setsid sh -c 'echo $$; exec sleep 100 >&- 2>&-' &"],
+])("a process %s lives until its owner is cancelled", async (owner, script) => {
+  const pid = Number((await outcome(await startScript(script, { backgroundOwner: owner }))).stdout);
+  // When this one is gone, a sweep has passed over the other.
+  const other = Number((await outcome(await startScript("setsid sh -c 'echo $$; exec sleep 100 >&- 2>&-' &"))).stdout);
+  await expect.poll(() => isAlive(other)).toBe(false);
+  expect([isAlive(pid), (await client.health()).backgroundOwners]).toEqual([true, [owner]]);
+  await client.cancel({ runUid: owner, attempt: 1 }, 1000);
+  await expect.poll(() => isAlive(pid)).toBe(false);
+});
+
+test("what an attempt has left for its owner ends when the next attempt begins", async () => {
+  const id = await startScript("sleep 100 & echo $!; exit 1", { backgroundOwner: "job" });
+  const pid = Number((await outcome(id)).stdout);
+  await start({ ...id, attempt: 2, args: ["true"] });
+  await expect.poll(() => isAlive(pid)).toBe(false);
+});

@@ -119,8 +119,9 @@ function addRuntime(server: Server, { executions, health, log, clock }: ServerOp
       return { offset: await executions.input(request) };
     }),
     Health: unary(log, (): Wire.HealthResponse => {
-      const { bootTime, operations = false, ...rest } = health();
-      return { ...rest, operations, bootTimeMicros: toMicros(bootTime) };
+      const { bootTime, ...rest } = health();
+      const absent = { operations: false, oomGroup: false, largestBefore: "", backgroundOwners: [] };
+      return { ...absent, ...rest, bootTimeMicros: toMicros(bootTime) };
     }),
   });
 }

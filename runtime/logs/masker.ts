@@ -36,7 +36,7 @@ interface Span {
  * are never held back.
  */
 export class Masker {
-  readonly #patterns: PatternIndex;
+  #patterns: PatternIndex;
   readonly #onMask: (shown: number, taken: number) => void;
   /** Bytes given out, and bytes of the input that they stand for. */
   #shown = 0;
@@ -56,9 +56,18 @@ export class Masker {
     return this.#held.length;
   }
 
+  /** Looks for these from now on. */
+  use(patterns: readonly Buffer[]): void {
+    this.#patterns = new PatternIndex(patterns);
+  }
+
   /** Takes a chunk; returns what can be shown now. */
   push(chunk: Uint8Array): Uint8Array {
-    if (this.#patterns.longest === 0) return chunk;
+    if (this.#patterns.longest === 0) {
+      this.#shown += chunk.length;
+      this.#taken += chunk.length;
+      return chunk;
+    }
     const data = Buffer.concat([this.#held, chunk]);
     return this.#show(data, this.#patterns.openFrom(data));
   }

@@ -2,6 +2,7 @@ import { encodeMessage, type LogRecord, type LogStream } from "#api/log-record.t
 import { timestamp } from "#api/time.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { LogLimiter, type LogLimits } from "#runtime/logs/limits.ts";
+import { MaskCommands } from "#runtime/logs/mask-commands.ts";
 import { Masker } from "#runtime/logs/masker.ts";
 import { Positions } from "#runtime/logs/positions.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
@@ -16,12 +17,20 @@ export interface RunLogOptions {
   readonly limits: LogLimits;
   /** From `secretPatterns`. */
   readonly secrets: readonly Buffer[];
+  /**
+   * Is told the values of `::add-mask::` and answers with all patterns from then on, or with none when these are too many: the rest of
+   * the output is then withheld. Without it such lines mean nothing.
+   */
+  readonly onMasks?: (values: readonly string[]) => Promise<readonly Buffer[] | undefined>;
 }
 
 /** A line without its end is shown after this long: a prompt or a progress bar has none. */
 const idleFlushMs = 1000;
 
+const nothing = new Uint8Array();
+
 interface Stream {
+  readonly commands: MaskCommands;
   readonly masker: Masker;
   readonly splitter: LineSplitter;
   readonly positions: Positions;
@@ -37,6 +46,7 @@ export class RunLog {
   readonly #limiter: LogLimiter;
   readonly #tail = new Tail();
   #seq = 0;
+  #isWithheld = false;
   #cancelFlush: Cancel | undefined;
   #flushed: Promise<void> = Promise.resolve();
 
@@ -45,7 +55,12 @@ export class RunLog {
     this.#limiter = new LogLimiter(options.limits, options.clock.monotonic());
     const stream = () => {
       const positions = new Positions();
-      return { masker: new Masker(options.secrets, positions.mark), splitter: new LineSplitter(), positions };
+      return {
+        commands: new MaskCommands(),
+        masker: new Masker(options.secrets, positions.mark),
+        splitter: new LineSplitter(),
+        positions,
+      };
     };
     this.#streams = { stdout: stream(), stderr: stream() };
   }
@@ -64,7 +79,7 @@ export class RunLog {
   ): Promise<void> {
     const { masker, splitter, positions } = this.#streams[stream];
     positions.begin(offset);
-    const shown = masker.push(bytes);
+    const shown = masker.push(this.#options.onMasks ? await this.#obey(stream, bytes) : bytes);
     if (stream === "stderr") this.#tail.push(shown);
     await this.#send(stream, splitter.push(shown), time);
     this.#scheduleFlush();
@@ -72,8 +87,8 @@ export class RunLog {
 
   /** Bytes that were taken and are in no record yet: of a line that is open, or what may be the beginning of a secret. */
   openBytes(stream: "stdout" | "stderr"): number {
-    const { masker, splitter } = this.#streams[stream];
-    return splitter.pendingBytes + masker.heldBytes;
+    const { commands, masker, splitter } = this.#streams[stream];
+    return splitter.pendingBytes + masker.heldBytes + commands.heldBytes;
   }
 
   /** Makes records of lines that are open. Resolves when they have left this process. */
@@ -97,8 +112,9 @@ export class RunLog {
     this.#cancelFlush?.();
     await this.#flushed;
     for (const stream of ["stdout", "stderr"] as const) {
-      const { masker, splitter } = this.#streams[stream];
-      const rest = masker.end();
+      const { commands, masker, splitter } = this.#streams[stream];
+      const held = commands.heldBytes > 0 ? masker.push(await this.#obey(stream, nothing, true)) : nothing;
+      const rest = Buffer.concat([held, masker.end()]);
       if (stream === "stderr") this.#tail.push(rest);
       await this.#send(stream, [...splitter.push(rest), ...splitter.end()], this.#options.clock.now());
     }
@@ -111,6 +127,21 @@ export class RunLog {
   /** The end of stderr, for failure messages; secrets are masked in it. */
   stderrTail(): string {
     return this.#tail.text();
+  }
+
+  /** What can go on to the masker, which by then knows the values that it names. */
+  async #obey(stream: "stdout" | "stderr", chunk: Uint8Array, isLast = false): Promise<Uint8Array> {
+    if (this.#isWithheld) return nothing;
+    const { bytes, values } = this.#streams[stream].commands.push(chunk, isLast);
+    if (values.length === 0) return bytes;
+    const patterns = await this.#options.onMasks?.(values);
+    if (patterns === undefined) {
+      this.#isWithheld = true;
+      await this.system("::add-mask:: names more than can be masked: the rest of the output is not shown");
+      return nothing;
+    }
+    for (const { masker } of Object.values(this.#streams)) masker.use(patterns);
+    return bytes;
   }
 
   async #send(stream: "stdout" | "stderr", pieces: readonly Piece[], time: number): Promise<void> {

@@ -46,15 +46,17 @@ export function requestToWire(request: ExecuteRequest): Wire.ExecuteRequest {
     operation: request.operation ?? "",
     input: request.input ?? false,
     terminal: request.terminal,
+    backgroundOwner: request.backgroundOwner ?? "",
   };
 }
 
 export function requestFromWire(request: Wire.ExecuteRequest): ExecuteRequest {
-  const { script, operation: _operation, terminal, ...rest } = request;
+  const { script, operation: _operation, terminal, backgroundOwner, ...rest } = request;
   return {
     ...rest,
     ...idFromWire(request),
     ...(script !== "" && { script }),
+    ...(backgroundOwner !== "" && { backgroundOwner }),
     ...(terminal !== undefined && { terminal }),
   };
 }

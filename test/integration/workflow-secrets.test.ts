@@ -59,3 +59,15 @@ test.each([
 ])("%j is refused", async (step) => {
   await expect(stepOf(step)).rejects.toThrow("handed over whole");
 });
+
+test("a later step shows neither a secret that it finds in a file, nor what ::add-mask:: has named", async () => {
+  const steps = [
+    { name: "one", run: 'echo "${{ secrets.TOKEN }} battery" > kept; echo ::add-mask::battery' },
+    { name: "two", run: "cat kept; cat kept >&2; exit 1" },
+  ];
+  await cluster.create(workflowRuns, workflowRun("later", { job: { "runs-on": "bash", steps } }));
+  const { status } = await cluster.workflowFinished("later");
+  const log = await cluster.logOf(status?.jobs?.job?.steps?.[1]?.runName ?? "");
+  expect(log).toMatchObject([{ message: "*** ***" }, { message: "*** ***" }]);
+  expect(JSON.stringify(status)).not.toMatch(/horse|battery/);
+});

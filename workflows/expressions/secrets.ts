@@ -1,8 +1,5 @@
 /** `secrets.NAME`. No controller ever has its value: it is handed on as a reference, which the agent of the Pod resolves. */
 
-/** The Secret whose keys they are. Workflows get no other, and this one only from a Runtime that lists it. */
-export const workflowSecrets = "workflow-secrets";
-
 /** Stands for the value. A class, so that no text or JSON of a user can pass for one. */
 export class SecretReference {
   readonly key: string;

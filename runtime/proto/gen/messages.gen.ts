@@ -33,6 +33,7 @@ export interface ExecuteRequest {
   readonly operation: string;
   readonly input: boolean;
   readonly terminal?: Terminal | undefined;
+  readonly backgroundOwner: string;
 }
 
 export interface Terminal {
@@ -145,6 +146,9 @@ export interface HealthResponse {
   readonly bootId: string;
   readonly bootTimeMicros: number;
   readonly operations: boolean;
+  readonly backgroundOwners: readonly string[];
+  readonly oomGroup: boolean;
+  readonly largestBefore: string;
 }
 
 export interface FunctionRef {

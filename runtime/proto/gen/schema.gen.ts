@@ -16,6 +16,7 @@ export const schema: Schema = {
       {"number":10,"name":"operation","type":"string"},
       {"number":11,"name":"input","type":"bool"},
       {"number":12,"name":"terminal","type":"message","of":"Terminal"},
+      {"number":13,"name":"backgroundOwner","type":"string"},
     ],
     Terminal: [
       {"number":1,"name":"columns","type":"int32"},
@@ -107,6 +108,9 @@ export const schema: Schema = {
       {"number":3,"name":"bootId","type":"string"},
       {"number":4,"name":"bootTimeMicros","type":"int64"},
       {"number":5,"name":"operations","type":"bool"},
+      {"number":6,"name":"backgroundOwners","type":"string","repeated":true},
+      {"number":7,"name":"oomGroup","type":"bool"},
+      {"number":8,"name":"largestBefore","type":"string"},
     ],
     FunctionRef: [
       {"number":1,"name":"runUid","type":"string"},

@@ -858,6 +858,8 @@ spec:
                           - SourceFailed
                           - StartFailed
                           - ExitNonZero
+                          - OutOfMemory
+                          - PodOutOfMemory
                           - AttemptLost
                           - PodDeleted
                           - PodEvicted

@@ -1,5 +1,7 @@
 /** Adapter: how often the kernel's OOM killer has acted in this container. */
+
 import { readFileSync } from "node:fs";
+import type { Memory } from "./port.ts";
 
 /** Where cgroup v2, then v1, keep the count, seen from inside a container. */
 const countFiles = ["/sys/fs/cgroup/memory.events", "/sys/fs/cgroup/memory/memory.oom_control"];
@@ -11,7 +13,7 @@ export function oomCounter(files: readonly string[] = countFiles): () => number 
   return () => (file === undefined ? undefined : countIn(file));
 }
 
-function countIn(file: string): number | undefined {
+export function countIn(file: string): number | undefined {
   try {
     const match = /^oom_kill (\d+)$/m.exec(readFileSync(file, "latin1"));
     return match === null ? undefined : Number(match[1]);
@@ -32,4 +34,14 @@ export function looksOutOfMemory(
   return (
     before !== undefined && after !== undefined && after > before && (end.signal === "SIGKILL" || end.exitCode === 137)
   );
+}
+
+/** Where the kernel ends the largest process and no other: cgroup v1, `singleProcessOOMKill` of the kubelet, no container. */
+export function countedMemory(count = oomCounter()): Memory {
+  return {
+    open() {
+      const before = count();
+      return { within: (start) => start(), ranOut: (end) => looksOutOfMemory(before, count(), end), close() {} };
+    },
+  };
 }

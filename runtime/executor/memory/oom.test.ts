@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
-import { looksOutOfMemory, oomCounter } from "#runtime/executor/oom.ts";
+import { looksOutOfMemory, oomCounter } from "#runtime/executor/memory/oom.ts";
 
 test("the count is read from either layout of cgroups, and unknown without one", async () => {
   const directory = await mkdtemp(`${tmpdir()}/oom-`);

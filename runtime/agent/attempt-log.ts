@@ -1,0 +1,53 @@
+import type { Run } from "#api/kinds/run.ts";
+import type { ExecutionId } from "#runtime/executor-client.ts";
+import { secretPatterns } from "#runtime/logs/masker.ts";
+import { RunLog, type RunLogOptions } from "#runtime/logs/run-log.ts";
+import { type TextMask, textMask } from "#runtime/logs/text-mask.ts";
+import { secretsNow } from "#runtime/references/environment.ts";
+import { Lookup } from "#runtime/references/lookup.ts";
+import type { AgentDeps } from "./deps.ts";
+import { jobMasks } from "./job-masks.ts";
+import { jobOf } from "./jobs.ts";
+
+/** The log of one attempt, and the values that neither it nor any other text may show. */
+export class AttemptLog {
+  readonly #deps: AgentDeps;
+  #secrets: readonly string[] | undefined;
+  #log: RunLog | undefined;
+  /** For every text that leaves the agent, but for the log, which has a masker of its own. */
+  mask: TextMask = (text) => text;
+
+  constructor(deps: AgentDeps) {
+    this.#deps = deps;
+  }
+
+  /** Values of Secrets that the program has. */
+  get secrets(): readonly string[] {
+    return this.#secrets ?? [];
+  }
+
+  keepSecret(secrets: readonly string[]): void {
+    this.#secrets = secrets;
+    this.mask = textMask(secrets);
+  }
+
+  open(id: ExecutionId, masks: Partial<RunLogOptions> = {}): RunLog {
+    const { sink, clock, logLimits: limits } = this.#deps;
+    this.#log ??= new RunLog({ ...id, sink, clock, limits, secrets: secretPatterns(this.secrets), ...masks });
+    return this.#log;
+  }
+
+  /** The log of a program that runs. An agent that has not started it takes the values as they are now. */
+  async openFor(run: Run, id: ExecutionId): Promise<RunLog> {
+    const { references, self } = this.#deps;
+    const recalled = this.#secrets ? undefined : await secretsNow(run.spec, new Lookup(references, self.runtime));
+    if (recalled !== undefined) this.keepSecret(recalled.secrets);
+    const job = jobOf(run);
+    const log = this.open(id, job === undefined ? {} : await jobMasks(this.#deps, job, this.secrets));
+    if (recalled !== undefined) await log.system("the agent restarted; earlier records are in the log before");
+    if (recalled?.isComplete === false) {
+      await log.system("a Secret of this Run is gone: if the program prints its value, it is not masked");
+    }
+    return log;
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * Adapter: keeps the output of a program blocking. O_NONBLOCK belongs to the open pipe that all its processes share (open(2)): once
+ * `node server.js &` or ssh has set it, a `cat` beside them fails with EAGAIN as soon as the pipe is full. The kernel tells nobody of
+ * that, so it is looked at with each output, which is when most programs set it, and by the clock for the silent ones.
+ */
+import { closeSync, constants, readFileSync } from "node:fs";
+import { Socket } from "node:net";
+
+/** Milliseconds between two looks. */
+const lookMs = 50;
+
+/** Node has no fcntl; this is how it sets the flag for its own streams. */
+type Switch = Socket & { readonly _handle: { setBlocking(blocking: boolean): void } };
+
+export class BlockingEnds {
+  readonly #ends: Map<number, Switch | undefined>;
+  readonly #timer = setInterval(() => this.look(), lookMs).unref();
+
+  /** @param ends writing ends that a process has got; they are ours from here on */
+  constructor(ends: readonly number[]) {
+    this.#ends = new Map(ends.map((fd) => [fd, undefined]));
+  }
+
+  look(): void {
+    for (const [fd, known] of this.#ends) {
+      if (!isNonBlocking(fd)) continue;
+      // Not made before it is needed: that sets the flag itself.
+      const socket = known ?? (new Socket({ fd, readable: false, writable: true }) as Switch);
+      this.#ends.set(fd, socket);
+      socket._handle.setBlocking(true);
+    }
+  }
+
+  /** Readers see no end before this. */
+  close(): void {
+    clearInterval(this.#timer);
+    for (const [fd, socket] of this.#ends) {
+      if (socket === undefined) closeSync(fd);
+      else socket.destroy();
+    }
+    this.#ends.clear();
+  }
+}
+
+function isNonBlocking(fd: number): boolean {
+  try {
+    const [, flags = "0"] = /^flags:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, "utf8")) ?? [];
+    return (Number.parseInt(flags, 8) & constants.O_NONBLOCK) !== 0;
+  } catch {
+    return false; // a sandbox whose /proc does not tell
+  }
+}

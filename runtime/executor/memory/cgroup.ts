@@ -1,0 +1,34 @@
+/** Adapter: what cgroup v2 and /proc tell of memory (Documentation/admin-guide/cgroup-v2.rst of Linux). All sizes are bytes. */
+import { readFileSync } from "node:fs";
+
+/** Empty when there is no such file. */
+export function textOf(file: string): string {
+  try {
+    return readFileSync(file, "utf8");
+  } catch {
+    return "";
+  }
+}
+
+/** The directory of our cgroup when the kernel would end all of its processes together, as the kubelet arranges since 1.28. */
+export function oomGroup(): string | undefined {
+  const [, path] = /^0::(.*)$/m.exec(textOf("/proc/self/cgroup")) ?? [];
+  const directory = `/sys/fs/cgroup${path}`;
+  return textOf(`${directory}/memory.oom.group`).trim() === "1" ? directory : undefined;
+}
+
+const sumOf = (text: string, lines: RegExp) => text.matchAll(lines).reduce((sum, [, size]) => sum + Number(size), 0);
+
+/** What the kernel cannot take back, and the limit: without one that of the machine. */
+export function usageOf(cgroup: string): { readonly used: number; readonly limit: number } {
+  const used = sumOf(
+    textOf(`${cgroup}/memory.stat`),
+    /^(?:anon|shmem|sock|kernel_stack|pagetables|slab_unreclaimable) (\d+)$/gm,
+  );
+  const limit = Number(textOf(`${cgroup}/memory.max`)) || sumOf(textOf("/proc/meminfo"), /^MemTotal:\s*(\d+)/gm) * 1024;
+  return { used, limit };
+}
+
+/** What the end of a process would set free. */
+export const sizeOf = (pid: number): number =>
+  sumOf(textOf(`/proc/${pid}/status`), /^Rss(?:Anon|Shmem):\s*(\d+)/gm) * 1024;

@@ -1,0 +1,49 @@
+import { expect, test } from "vitest";
+import { VirtualClock } from "#kube/virtual-clock.ts";
+import { guardedMemory } from "./guard.ts";
+
+const mebibyte = 2 ** 20;
+
+/** A container of 512 MiB: process 1 is Run a, 2 is Run b, 3 a child of 2 without marks. Sizes are MiB. */
+function container() {
+  const clock = new VirtualClock();
+  const sizes = new Map([1, 2, 3].map((pid) => [pid, 1]));
+  const [killed, notes] = [[] as number[], [] as string[]];
+  const marksOf = (pid: number) => (pid > 2 ? undefined : { runUid: pid === 1 ? "a" : "b", attempt: 1, executor: "" });
+  const entry = (pid: number) => ({ pid, parent: pid === 3 ? 2 : 0, group: pid, session: pid, marks: marksOf(pid) });
+  const memory = guardedMemory({
+    clock,
+    processes: {
+      scan: () => [...sizes.keys()].filter((pid) => !killed.includes(pid)).map(entry),
+      signal: (pid) => killed.push(pid) > 0,
+      groupExists: () => true,
+    },
+    usage: () => ({ used: sizes.values().reduce((sum, size) => sum + size) * mebibyte, limit: 512 * mebibyte }),
+    sizeOf: (pid) => (sizes.get(pid) ?? 0) * mebibyte,
+    note: (runUid) => notes.push(runUid),
+  });
+  const accounts = ["a", "b"].map((runUid) => memory.open({ runUid, attempt: 1 }));
+  const become = (...all: number[]) => {
+    for (const [index, size] of all.entries()) sizes.set(index + 1, size);
+    clock.runNext();
+  };
+  return { become, killed, notes, ranOut: () => accounts.map((account) => account.ranOut({ signal: "SIGKILL" })) };
+}
+
+test("near the limit the largest Run ends with all its processes, and no other while its memory comes back", () => {
+  const { become, killed, ranOut } = container();
+  become(200, 140, 139);
+  expect(killed).toEqual([]);
+  become(200, 140, 141);
+  become(200, 140, 141);
+  expect([killed, ranOut()]).toEqual([
+    [2, 3],
+    [false, true],
+  ]);
+});
+
+test("the largest Run is noted while more than half is in use", () => {
+  const { become, notes } = container();
+  for (const size of [100, 300, 400, 10]) become(size);
+  expect(notes).toEqual(["a", ""]);
+});

@@ -1,0 +1,80 @@
+/**
+ * Ends the largest execution shortly before the kernel would end the whole container. It has to look again and again: the thresholds that
+ * the kernel tells of (`memory.high`, pressure) are set by writing to the cgroup, which a container may not.
+ */
+import type { Cancel, Clock } from "#kube/ports.ts";
+import { membersOf } from "#runtime/executor/kill.ts";
+import type { Processes } from "#runtime/executor/proc-scan.ts";
+import { executionKey } from "#runtime/executor-client.ts";
+import type { Memory } from "./port.ts";
+
+export interface GuardWorld {
+  readonly clock: Clock;
+  readonly processes: Processes;
+  /** Of the container, in bytes. */
+  usage(): { readonly used: number; readonly limit: number };
+  sizeOf(pid: number): number;
+  /** Leaves word for the next executor, should the kernel be quicker: the UID of the largest Run, or nothing. */
+  note(runUid: string): void;
+}
+
+const mebibyte = 2 ** 20;
+/** What is kept free: a sixteenth of the limit, and at most this. */
+const maxReserve = 64 * mebibyte;
+/** Bytes that a program is taken to fill in a millisecond: the next look comes before the rest can be gone. */
+const fillRate = 4 * mebibyte;
+const [soonestMs, latestMs] = [5, 1000];
+/** So long the memory of what was killed may take to come back before another one is. */
+const releaseMs = 1000;
+
+/** Starts to look; {@link Memory.stop} ends that. */
+export function guardedMemory(world: GuardWorld): Memory {
+  const { clock, processes } = world;
+  /** Executions at work: whether they were killed here. */
+  const killed = new Map<string, boolean>();
+  let cancel: Cancel | undefined;
+  let quietUntil = 0;
+  let noted = { runUid: "", used: 0 };
+
+  function largest() {
+    const all = processes.scan();
+    const ids = new Map(all.flatMap(({ marks }) => (marks === undefined ? [] : [[executionKey(marks), marks]])));
+    const sized = [...ids].map(([key, { runUid }]) => {
+      const members = membersOf({ owns: (marks) => executionKey(marks) === key }, all);
+      return { key, runUid, members, size: members.reduce((sum, { pid }) => sum + world.sizeOf(pid), 0) };
+    });
+    return sized.sort((a, b) => b.size - a.size)[0];
+  }
+
+  function look(): void {
+    const { used, limit } = world.usage();
+    const reserve = Math.min(limit / 16, maxReserve);
+    const room = limit - reserve - used;
+    if (Math.abs(used - noted.used) > reserve) {
+      const runUid = used > limit / 2 ? (largest()?.runUid ?? "") : "";
+      if (runUid !== noted.runUid) world.note(runUid);
+      noted = { runUid, used };
+    }
+    if (room > 0) quietUntil = 0;
+    else if (clock.monotonic() >= quietUntil) {
+      const { key = "", members = [] } = largest() ?? {};
+      if (killed.has(key)) killed.set(key, true);
+      for (const { pid } of members) processes.signal(pid, "SIGKILL");
+      quietUntil = clock.monotonic() + releaseMs;
+    }
+    const ms = killed.size === 0 ? latestMs : Math.min(latestMs, Math.max(soonestMs, room / fillRate));
+    cancel = clock.after(ms, look);
+  }
+
+  return {
+    open(id) {
+      const key = executionKey(id);
+      if (killed.set(key, false).size === 1) {
+        cancel?.();
+        cancel = clock.after(soonestMs, look);
+      }
+      return { within: (start) => start(), ranOut: () => killed.get(key) === true, close: () => killed.delete(key) };
+    },
+    stop: () => cancel?.(),
+  };
+}

@@ -1,0 +1,61 @@
+/** Adapter: a cgroup for each execution, in a container that may write its own. The kernel then ends the greedy one, whole and alone. */
+import { mkdirSync, rmdirSync, writeFileSync } from "node:fs";
+import { textOf } from "./cgroup.ts";
+import { countedMemory, countIn } from "./oom.ts";
+import type { Memory } from "./port.ts";
+
+function succeeds(work: () => void): boolean {
+  try {
+    work();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+const move = (pid: number | string, cgroup: string) =>
+  succeeds(() => writeFileSync(`${cgroup}/cgroup.procs`, `${pid}`));
+
+/** Divides the cgroup of the container; undefined where that is not allowed. */
+export function ownCgroups(root: string): Memory | undefined {
+  const home = `${root}/executor`;
+  const isDivided = succeeds(() => {
+    mkdirSync(home);
+    // A cgroup has either processes or children with controllers.
+    for (const pid of textOf(`${root}/cgroup.procs`).split("\n").filter(Boolean)) move(pid, home);
+    writeFileSync(`${root}/cgroup.subtree_control`, "+memory");
+    writeFileSync(`${root}/memory.oom.group`, "0");
+  });
+  if (!isDivided) return undefined;
+  const shared = countedMemory(() => countIn(`${home}/memory.events`));
+  /** Those that still had processes at their end. */
+  const left = new Set<string>();
+  let made = 0;
+  return {
+    open(id) {
+      const own = `${root}/run-${made++}`;
+      const atHome = shared.open(id);
+      succeeds(() => {
+        mkdirSync(own);
+        writeFileSync(`${own}/memory.oom.group`, "1");
+      });
+      return {
+        within(start) {
+          // A child that is moved afterwards may have forked by then.
+          move(process.pid, own);
+          try {
+            return start();
+          } finally {
+            move(process.pid, home);
+          }
+        },
+        ranOut: (end) => (countIn(`${own}/memory.events`) ?? 0) > 0 || atHome.ranOut(end),
+        close() {
+          for (const one of left.add(own)) {
+            if (succeeds(() => rmdirSync(one)) || textOf(`${one}/cgroup.events`) === "") left.delete(one);
+          }
+        },
+      };
+    },
+  };
+}

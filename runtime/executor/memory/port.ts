@@ -1,0 +1,16 @@
+import type { ExecutionId } from "#runtime/executor-client.ts";
+
+/** The memory of one execution, from before its start to its end. */
+export interface MemoryAccount {
+  /** Processes that `start` makes before it returns are those of the execution. */
+  within<T>(start: () => T): T;
+  /** Whether it came to that end for the memory that it took. */
+  ranOut(end: { readonly exitCode?: number; readonly signal?: string }): boolean;
+  close(): void;
+}
+
+/** Sees to it that an execution which takes all memory of the container ends alone. */
+export interface Memory {
+  open(id: ExecutionId): MemoryAccount;
+  stop?(): void;
+}

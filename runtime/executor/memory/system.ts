@@ -1,0 +1,47 @@
+/** Adapter: the best that this container allows against a Run that takes all of its memory. */
+import { readlinkSync, rmSync, symlinkSync } from "node:fs";
+import type { Clock, Logger } from "#kube/ports.ts";
+import { systemProcesses } from "#runtime/executor/proc-scan.ts";
+import type { ExecutorHealth } from "#runtime/executor-client.ts";
+import { oomGroup, sizeOf, usageOf } from "./cgroup.ts";
+import { guardedMemory } from "./guard.ts";
+import { countedMemory } from "./oom.ts";
+import { ownCgroups } from "./own-cgroups.ts";
+import type { Memory } from "./port.ts";
+
+/**
+ * @param notePath outlives the container. The note is a link that is never followed: it has a bound, and reading it cannot block.
+ * @returns also what Health says of it
+ */
+export function systemMemory(
+  notePath: string,
+  clock: Clock,
+  log: Logger,
+): { readonly memory: Memory } & Pick<ExecutorHealth, "oomGroup" | "largestBefore"> {
+  // The child of another process than the first one has no container to itself: a local cluster inside of a Pod.
+  const cgroup = process.ppid <= 1 ? oomGroup() : undefined;
+  if (cgroup === undefined) return { memory: countedMemory() };
+  const own = ownCgroups(cgroup);
+  log.info(own ? "each Run has a cgroup of its own" : "Runs share a cgroup: near its limit the largest one is ended");
+  if (own !== undefined) return { memory: own };
+  const note = (runUid: string) => {
+    try {
+      rmSync(notePath, { force: true });
+      if (runUid !== "") symlinkSync(runUid, notePath);
+    } catch (error) {
+      log.warn("cannot note which Run is the largest", { error });
+    }
+  };
+  const largestBefore = noteAt(notePath);
+  note("");
+  const memory = guardedMemory({ clock, processes: systemProcesses, usage: () => usageOf(cgroup), sizeOf, note });
+  return { memory, oomGroup: true, largestBefore };
+}
+
+function noteAt(path: string): string {
+  try {
+    return readlinkSync(path);
+  } catch {
+    return "";
+  }
+}

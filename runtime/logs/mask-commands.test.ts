@@ -1,0 +1,39 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { VirtualClock } from "#kube/virtual-clock.ts";
+import { defaultLogLimits } from "./limits.ts";
+import { secretPatterns } from "./masker.ts";
+import { MemorySink } from "./memory-sink.ts";
+import { RunLog } from "./run-log.ts";
+
+async function logged(text: string, size: number, room = 9) {
+  const sink = new MemorySink();
+  const named: string[] = [];
+  const onMasks = async (values: readonly string[]) =>
+    named.push(...values) > room ? undefined : secretPatterns(named);
+  const clock = new VirtualClock();
+  const log = new RunLog({ runUid: "u", attempt: 1, sink, clock, limits: defaultLogLimits, secrets: [], onMasks });
+  for (let at = 0; at < text.length; at += size) await log.write("stdout", Buffer.from(text.slice(at, at + size)));
+  await log.end();
+  return sink.records.filter(({ last }) => !last);
+}
+
+test("a value is masked from the line that names it on, however the output is cut", async () => {
+  const text = "a::add\n::add-mask::horse%0Astaple \nhorse staple\n::add-mask::battery";
+  await fc.assert(
+    fc.asyncProperty(fc.integer({ min: 1, max: text.length }), async (size) => {
+      const records = await logged(text, size);
+      expect(records.map(({ message }) => message)).toEqual([
+        "a::add",
+        "::add-mask::*** ",
+        "*** ***",
+        "::add-mask::***",
+      ]);
+      expect(records[2]?.end).toBe(text.lastIndexOf("\n") + 1);
+    }),
+  );
+});
+
+test("what cannot be masked any more is withheld, and the log says so", async () => {
+  expect(await logged("::add-mask::horse\nhorse\n", 1, 0)).toMatchObject([{ stream: "system" }]);
+});

@@ -1,0 +1,48 @@
+const command = Buffer.from("::add-mask::");
+const newline = 10;
+
+/** A line that has not ended after so many bytes is taken as it is. */
+const maxLineBytes = 64 * 1024;
+
+/**
+ * Finds the lines `::add-mask::VALUE` of GitHub Actions in one stream of output. Such a line is held back until it is whole: its value
+ * has to be known before any of it is shown.
+ */
+export class MaskCommands {
+  #held: Buffer = Buffer.alloc(0);
+
+  get heldBytes(): number {
+    return this.#held.length;
+  }
+
+  /** @returns the output that can go on, and the values that are to be masked in it and from now on */
+  push(chunk: Uint8Array, isLast = false): { readonly bytes: Uint8Array; readonly values: readonly string[] } {
+    const data = Buffer.concat([this.#held, chunk]);
+    const values: string[] = [];
+    let until = isLast ? data.length : data.length - begun(data);
+    for (let at = data.indexOf(command); at >= 0; ) {
+      const end = data.indexOf(newline, at);
+      if (end < 0 && !isLast && data.length - at < maxLineBytes) {
+        until = at;
+        break;
+      }
+      values.push(...valuesOf(data.toString("utf8", at + command.length, end < 0 ? undefined : end)));
+      at = end < 0 ? end : data.indexOf(command, end);
+    }
+    this.#held = data.subarray(until);
+    return { bytes: data.subarray(0, until), values };
+  }
+}
+
+/** So many of the last bytes may be the beginning of the command. */
+function begun(data: Buffer): number {
+  let length = Math.min(command.length - 1, data.length);
+  while (length > 0 && !data.subarray(-length).equals(command.subarray(0, length))) length--;
+  return length;
+}
+
+/** As it is written, and as it is meant: the toolkit of GitHub escapes line ends and `%`. */
+function valuesOf(text: string): string[] {
+  const written = text.trim();
+  return [...new Set([written, written.replace(/%(?:0A|0D|25)/g, decodeURIComponent)])];
+}

@@ -1,0 +1,36 @@
+/** An executor with a modest and a greedy Run; prints how they end. */
+import { writeFileSync } from "node:fs";
+import { silentLogger } from "#kube/silent-logger.ts";
+import { startExecutor } from "#runtime/executor/main.ts";
+import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+
+const socketPath = "/tmp/socket";
+const executor = await startExecutor({ socketPath, command: ["sh"], log: silentLogger });
+const client = new GrpcExecutorClient(socketPath);
+const { bootId, oomGroup, largestBefore } = await client.health();
+const print = (value: object) => process.stdout.write(`${JSON.stringify(value)}\n`);
+print({ oomGroup, largestBefore });
+
+async function run(runUid: string, script: string): Promise<void> {
+  const id = { runUid, attempt: 1 };
+  await client.execute({ ...id, bootId, workingDir: "/tmp", args: ["sh", "-c", script], env: {} });
+  await client.watch(id, 0, (event) => {
+    if (event.kind === "exited")
+      print({ runUid, end: event.exit.signal ?? event.exit.exitCode, outOfMemory: event.exit.outOfMemory });
+  });
+}
+
+const [, , scene] = process.argv;
+if (scene !== "restarted") {
+  const take = (size: string) => `dd if=/dev/zero bs=${size} count=1 | sleep 1000`;
+  const outrun = `${take("120M")} & until [ -L socket.largest ]; do sleep 0.1; done; kill -STOP ${process.pid};`;
+  const modest = run("modest", `until [ -e ${scene} ]; do sleep 0.2; done`);
+  await run(
+    "greedy",
+    scene === "too-late" ? `${outrun} ${take("600M")}` : `while :; do ${take("4M")} & sleep 0.1; done`,
+  );
+  writeFileSync(`/tmp/${scene}`, "");
+  await modest;
+}
+client.close();
+await executor.stop(0);

@@ -1,0 +1,61 @@
+import { expect, test } from "vitest";
+import { timestamp } from "#api/time.ts";
+import { pods } from "#kube/builtin.ts";
+import { AgentWorld, pod } from "./support/agent-world.ts";
+
+async function started(): Promise<AgentWorld> {
+  const world = new AgentWorld();
+  const spec = { containers: [{ name: "runtime", image: "debian" }] };
+  await world.client.of(pods).create({ metadata: { name: pod.name, namespace: "default" }, spec });
+  world.start();
+  return world;
+}
+
+/** Begins the next attempt of these Runs, and ends their container as the node does. */
+async function endContainer(world: AgentWorld, names: readonly string[], reason: string, largestBefore = "") {
+  const later = world.clock.now() + 60_000;
+  await world.until(() => world.clock.now() > later);
+  for (const name of names) {
+    world.programs.set(name, () => ({ durationMs: 1e9 }));
+    await world.assign(name);
+  }
+  await world.until(() => world.executor.running.length === names.length);
+  const lastState = { terminated: { reason, exitCode: 137, finishedAt: timestamp(world.clock.now()) } };
+  const status = { containerStatuses: [{ name: "runtime", ready: true, restartCount: 1, lastState }] };
+  const live = await world.client.of(pods).get({ name: pod.name, namespace: "default" });
+  await world.client.of(pods).update({ ...live, status }, "status");
+  world.executor.setHealth({ healthy: true, message: "", oomGroup: true, largestBefore });
+  world.executor.boot();
+}
+
+test("when the kernel ends the container the largest Run says OutOfMemory, and the others lose no attempt, three times", async () => {
+  const world = await started();
+  const greedy = await world.createRun("greedy");
+  await world.createRun("modest");
+  await endContainer(world, ["greedy", "modest"], "OOMKilled", greedy.metadata.uid);
+  expect(await world.untilOver("greedy")).toMatchObject({ phase: "Failed", reason: "OutOfMemory" });
+  for (const attempt of [1, 2, 3]) {
+    expect(await world.untilOver("modest")).toMatchObject({ phase: "Pending", attempt });
+    await endContainer(world, ["modest"], "OOMKilled");
+  }
+  expect(await world.untilOver("modest")).toMatchObject({ phase: "Failed", reason: "PodOutOfMemory" });
+});
+
+test("after that a Run has all attempts of its policy, and a container that ends for another reason costs one", async () => {
+  const world = await started();
+  const { metadata } = await world.createRun("one", { retryPolicy: { maxAttempts: 2 } });
+  const phases = [];
+  for (const reason of ["OOMKilled", "Error", "Error"]) {
+    await endContainer(world, ["one"], reason, reason === "Error" ? metadata.uid : "");
+    phases.push((await world.untilOver("one")).phase);
+  }
+  expect([...phases, (await world.status("one")).reason]).toEqual(["Pending", "Pending", "Failed", "AttemptLost"]);
+});
+
+test("a program that is killed alone says OutOfMemory, which a policy for ExitNonZero repeats", async () => {
+  const world = await started();
+  await world.createRun("one", { retryPolicy: { maxAttempts: 2, retryableReasons: ["ExitNonZero"] } });
+  world.programs.set("one", () => ({ durationMs: 10, signal: "SIGKILL", outOfMemory: true }));
+  await world.assign("one");
+  expect((await world.untilOver("one")).attempts).toMatchObject([{ reason: "OutOfMemory", exitCode: 137 }]);
+});
