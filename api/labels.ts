@@ -19,6 +19,8 @@ export const labels = {
   job: "workflows.kruntimes.io/job",
   step: "workflows.kruntimes.io/step",
   attempt: "workflows.kruntimes.io/attempt",
+  /** On a WorkflowRun that `on.schedule` has started: the position of the entry. */
+  schedule: "workflows.kruntimes.io/schedule",
   actor: "workflows.kruntimes.io/actor",
   action: "workflows.kruntimes.io/action",
   creator: "workflows.kruntimes.io/creator",
@@ -34,6 +36,8 @@ export const annotations = {
   creator: "workflows.kruntimes.io/creator",
   /** On a WorkflowRun: who created the action that was applied last, in full. */
   actor: "workflows.kruntimes.io/actor",
+  /** On the Run of a step: the variables that the step sets itself, with commas. They win over KRUNTIME_ENV. */
+  stepEnv: "workflows.kruntimes.io/step-env",
   /** On a Runtime Pod: its logical capacity as JSON, e.g. `{"runs":2}`. */
   capacity: "kruntimes.io/capacity",
   /** On a Runtime Pod that takes no new work: since when (RFC 3339). */

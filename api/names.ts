@@ -80,6 +80,11 @@ export function childWorkflowRunName(id: JobAttemptIdentity): string {
   return hashed([id.workflowRun, id.job], ["workflow-run", ...jobIdentity(id)]);
 }
 
+/** Name of the WorkflowRun that an entry of `on.schedule` starts for a time, milliseconds since the epoch. */
+export function scheduledRunName(workflow: string, entry: number, time: number): string {
+  return hashed([workflow.slice(0, 40), `${time / 60_000}`], ["schedule", workflow, entry, time]);
+}
+
 /** Name of the ControllerRevision with the templates that a WorkflowRun was started from. */
 export function snapshotName(workflowRun: string, workflowRunUID: string): string {
   return hashed([workflowRun.slice(0, 40), "snapshot"], ["snapshot", workflowRunUID]);

@@ -144,6 +144,11 @@ const workflow = {
     "Another instance of the matrix failed, and fail-fast ends the others.",
     "Look at that instance; write fail-fast: false to let the others go on.",
   ],
+  WaitsForGroup: [
+    "Another one of its concurrency group is in progress.",
+    "Wait, or stop the run that the message names.",
+  ],
+  Superseded: ["A later one of its concurrency group took its place.", "Look at the run that the message names."],
   StatusTooLarge: [
     "The status of the WorkflowRun has no room for the job.",
     "Use fewer steps and instances, or put a part into a Workflow of its own.",

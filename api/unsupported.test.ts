@@ -48,18 +48,16 @@ test("a value that is honoured is not refused", () => {
 });
 
 test("the path names the very job and step", () => {
-  const steps = [
-    { name: "a", run: "true" },
-    { name: "b", run: "true", id: "x" },
-  ];
-  const workflow = { metadata: { name: "a" }, spec: { jobs: { lint: { steps: [] }, "build-it": { steps } } } };
-  expect(unsupported("Workflow", workflow).map(formatFieldError)).toEqual([
-    "spec.jobs.build-it.steps[1].id: not supported. Use name; it is the id of the step.",
+  const workflow = { metadata: { name: "a" }, spec: { jobs: { lint: {}, "build-it": { snapshot: "x" } } } };
+  expect(unsupported("Workflow", workflow)).toMatchObject([{ path: "spec.jobs.build-it.snapshot" }]);
+  const action = { metadata: { name: "a" }, spec: { steps: [{ run: "true" }, { suspend: {} }] } };
+  expect(unsupported("Action", action).map(formatFieldError)).toEqual([
+    "spec.steps[1].suspend: not supported. A gate stands in a job, not in an Action.",
   ]);
 });
 
 test("a change of a refused value is refused, though it was there before", () => {
-  const of = (name: string) => ({ metadata: { name: "a" }, spec: { name, jobs: {} } });
+  const of = (description: string) => ({ metadata: { name: "a" }, spec: { description, jobs: {} } });
   expect(newlyUnsupported("Workflow", of("x"), of("y"))).toHaveLength(1);
   expect(newlyUnsupported("Workflow", of("y"), of("y"))).toEqual([]);
 });
@@ -69,7 +67,7 @@ test("every key that is declared only to be refused has an entry", () => {
     refusedFields(structural(spec), "spec").map((path) => `${kind} ${path}`),
   );
   const listed = new Set(unsupportedEntries.map(({ kind, path }) => `${kind} ${path}`));
-  expect(declared.length).toBeGreaterThan(20);
+  expect(declared.length).toBeGreaterThan(15);
   expect(declared.filter((field) => !listed.has(field))).toEqual([]);
 });
 

@@ -6,6 +6,7 @@ import { createRuntimePool, type PoolSettings } from "./runtime-pool/index.ts";
 import { createRunTtl, createWorkflowRunTtl } from "./ttl/index.ts";
 import { type ActionSettings, createWorkflowActionController } from "./workflow-action/index.ts";
 import { createWorkflowRunController, type WorkflowSettings } from "./workflow-run/index.ts";
+import { createWorkflowSchedule } from "./workflow-schedule/controller.ts";
 import { createWorkflowTemplate } from "./workflow-template/index.ts";
 
 export interface ControllerSettings {
@@ -33,6 +34,7 @@ export function createControllers(deps: ControllerDeps, settings: ControllerSett
     createWorkflowRunController(deps, informers, settings.workflow),
     createWorkflowActionController(deps, informers, settings.actions),
     createWorkflowTemplate(deps, informers),
+    createWorkflowSchedule(deps, informers),
     createRunTtl(deps, informers),
     createWorkflowRunTtl(deps, informers),
   ];

@@ -41,7 +41,7 @@ export interface Informers {
   readonly runs: Informer<Run, "pod" | "workspace" | "owner" | "awaitsPod">;
   readonly runtimes: Informer<Runtime>;
   readonly workspaces: Informer<PersistentWorkspace, "pod" | "owner" | "runtime">;
-  readonly workflowRuns: Informer<WorkflowRun, "owner" | "workflow">;
+  readonly workflowRuns: Informer<WorkflowRun, "owner" | "workflow" | "group">;
   /** `uses` has the kind before the name: `Action/namespace/name`. */
   readonly workflows: Informer<Workflow, "uses">;
   readonly workflowActions: Informer<WorkflowAction, "target">;
@@ -56,6 +56,11 @@ export const controllerOf = (object: KubeObject): string[] =>
 
 const inNamespace = (object: KubeObject, name: string | undefined): string[] =>
   name === undefined ? [] : [`${object.metadata.namespace}/${name}`];
+
+/** The concurrency groups that a run, or a job of it, is in. */
+export const groupsOf = (run: WorkflowRun): string[] => [
+  ...new Set(run.status?.concurrency?.flatMap(({ group }) => inNamespace(run, group))),
+];
 
 function usesOf(workflow: Workflow): string[] {
   const used = usedBy(workflow.spec.jobs);
@@ -89,7 +94,11 @@ export function createInformers(deps: ControllerDeps): Informers {
     }),
     workflowRuns: createInformer(client, workflowRuns, {
       ...deps,
-      indexes: { owner: controllerOf, workflow: (run) => inNamespace(run, run.spec.workflowRef?.name) },
+      indexes: {
+        owner: controllerOf,
+        workflow: (run) => inNamespace(run, run.spec.workflowRef?.name),
+        group: groupsOf,
+      },
     }),
     workflows: createInformer(client, workflows, { ...deps, indexes: { uses: usesOf } }),
     workflowActions: createInformer(client, workflowActions, {

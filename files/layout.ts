@@ -15,6 +15,9 @@ export interface WorkspaceLayout {
   readonly staged: string;
   /** Values that steps of a job have named with `::add-mask::`, one a line. */
   readonly masks: string;
+  /** KRUNTIME_ENV and KRUNTIME_PATH of the steps of a job. */
+  readonly env: string;
+  readonly path: string;
   /** HOME of every Run in it, so that steps of a job share caches and tool settings. */
   readonly home: string;
 }
@@ -33,6 +36,8 @@ export interface RunLayout {
   readonly source: string;
   /** The file KRUNTIME_OUTPUTS. */
   readonly outputs: string;
+  /** KRUNTIME_STEP_SUMMARY. */
+  readonly summary: string;
   /** KRUNTIME_ARTIFACTS_DIR. */
   readonly artifacts: string;
   /** Inputs while they are being received; they are renamed to their destination when complete. */
@@ -63,6 +68,8 @@ export function workspaceLayout(root: string, name: string): WorkspaceLayout {
     former: `${directory}/${reservedDirectory}`,
     uidMarker: `${reserved}/workspace-uid`,
     staged: `${reserved}/staged`,
+    env: `${reserved}/env`,
+    path: `${reserved}/path`,
     masks: `${reserved}/masks`,
     home: `${reserved}/home`,
   };
@@ -82,6 +89,7 @@ export function runLayout(root: string, run: RunIdentity): RunLayout {
     attemptDirectory,
     source: `${attemptDirectory}/source`,
     outputs: `${attemptDirectory}/outputs`,
+    summary: `${attemptDirectory}/summary.md`,
     artifacts: `${attemptDirectory}/artifacts`,
     inputs: `${attemptDirectory}/inputs`,
     tmp: `${attemptDirectory}/tmp`,

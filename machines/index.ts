@@ -2,8 +2,11 @@
  * All statecharts, listed once. Documents, transition rules and generated tests loop over this list, so a chart that
  * is not in it has none of them.
  */
+
 import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
+import { timestamp } from "#api/time.ts";
 import { attemptMachine, newAttempt } from "./attempt.ts";
+import { concurrencyMachine, concurrencyStatus, restoreConcurrency } from "./concurrency.ts";
 import { jobMachine, jobStatus, restoreJob } from "./job.ts";
 import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "./job-matrix.ts";
 import { jobWorkflowMachine, jobWorkflowStatus, restoreJobWorkflow } from "./job-workflow.ts";
@@ -105,6 +108,17 @@ export const lifecycles: readonly Lifecycle[] = [
     machine: stepGateMachine,
     initial: () => restoreStepGate(newStep("step")),
     persistence: { kind: "WorkflowRun", path: "jobs.*.steps[]", restore: restoreStepGate, toStatus: stepGateStatus },
+  },
+  {
+    name: "concurrency",
+    machine: concurrencyMachine,
+    initial: () => restoreConcurrency({ phase: "Pending", group: "group", joinTime: timestamp(0) }),
+    persistence: {
+      kind: "WorkflowRun",
+      path: "concurrency[]",
+      restore: restoreConcurrency,
+      toStatus: concurrencyStatus,
+    },
   },
   {
     name: "workflow-action",

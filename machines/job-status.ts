@@ -25,7 +25,7 @@ export const cancelReasons = ["TimedOut", "Stopped", "Terminated"] as const sati
 export type CancelReason = (typeof cancelReasons)[number];
 
 /** Why a job is asked to end. */
-export const jobCancelReasons = [...cancelReasons, "InstanceFailed"] as const satisfies readonly Reason[];
+export const jobCancelReasons = [...cancelReasons, "InstanceFailed", "Superseded"] as const satisfies readonly Reason[];
 export type JobCancelReason = (typeof jobCancelReasons)[number];
 
 /** Why a job never runs. */

@@ -14,6 +14,7 @@ export const cannotStartReasons = [
   "ArtifactAmbiguous",
   "ArtifactStoreMismatch",
   "StatusTooLarge",
+  "Superseded",
 ] as const satisfies readonly Reason[];
 export type CannotStartReason = (typeof cannotStartReasons)[number];
 

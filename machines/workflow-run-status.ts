@@ -1,7 +1,7 @@
 /** What each move of a WorkflowRun writes: pure functions from the fields before to the fields after. */
 import { type ConditionState, findCondition, setCondition } from "#api/conditions.ts";
 import { jsonEqual } from "#api/json.ts";
-import type { AppliedAction, JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { AppliedAction, ConcurrencyStatus, JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { Condition } from "#api/meta.ts";
 import type { Reason } from "#api/reasons.ts";
 import { parseTime, timestamp } from "#api/time.ts";
@@ -40,13 +40,14 @@ interface Why extends End {
 /** Lists the jobs; the first attempt begins. */
 export function start(
   fields: WorkflowRunFields,
-  begin: { jobs: readonly string[]; snapshotRef?: string; now: number },
+  begin: { jobs: readonly string[]; snapshotRef?: string; displayName?: string; now: number },
 ): WorkflowRunFields {
-  const { snapshotRef, now } = begin;
+  const { snapshotRef, displayName, now } = begin;
   const jobs = Object.fromEntries(begin.jobs.map((id) => [id, newJob()]));
   return {
     ...fields,
     attempt: fields.attempt ?? 1,
+    ...(displayName && { displayName: clip(displayName, 256) }),
     ...(snapshotRef !== undefined && { snapshotRef: { name: snapshotRef } }),
     startTime: timestamp(now),
     jobs,
@@ -54,13 +55,22 @@ export function start(
   };
 }
 
-/** Whether {@link setJobs} would change anything. */
-export function jobsChanged(fields: WorkflowRunFields, jobs: Jobs): boolean {
-  return !jsonEqual(fields.jobs ?? {}, jobs);
+/** What has a chart of its own in the status. */
+export interface Members {
+  readonly jobs: Jobs;
+  readonly concurrency?: ConcurrencyStatus[];
 }
 
-export function setJobs(fields: WorkflowRunFields, { jobs }: { jobs: Jobs }): WorkflowRunFields {
-  return { ...fields, jobs, progress: progressOf(jobs) };
+/** Whether {@link setJobs} would change anything. */
+export function jobsChanged(fields: WorkflowRunFields, { jobs, concurrency = [] }: Members): boolean {
+  return !jsonEqual(fields.jobs ?? {}, jobs) || !jsonEqual(fields.concurrency ?? [], concurrency);
+}
+
+export function setJobs(
+  { concurrency: _, ...fields }: WorkflowRunFields,
+  { jobs, concurrency = [] }: Members,
+): WorkflowRunFields {
+  return { ...fields, jobs, progress: progressOf(jobs), ...(concurrency.length > 0 && { concurrency }) };
 }
 
 export function succeed(fields: WorkflowRunFields, end: End): WorkflowRunFields {
@@ -114,10 +124,10 @@ export function shutDown(
 /** Asked to end when there is nothing to wait for. */
 export function shutDownNow(
   fields: WorkflowRunFields,
-  { shutdown, message, bySpec, now }: { shutdown: Shutdown; message: string; bySpec?: true; now: number },
+  { shutdown, bySpec, ...end }: End & { shutdown: Shutdown; message: string; bySpec?: true },
 ): WorkflowRunFields {
   const marked = { ...fields, shutdown, ...(bySpec && { observedSpecShutdown: shutdown }) };
-  return fail(marked, { reason: shutdownReasons[shutdown], message, now });
+  return fail(marked, { reason: shutdownReasons[shutdown], ...end });
 }
 
 /** Nothing new is started from now on. */
@@ -234,7 +244,11 @@ function set(fields: WorkflowRunFields, says: ConditionState, now: number): Work
   return { ...fields, conditions: [...setCondition(fields.conditions, says, now)] };
 }
 
-function ended(fields: WorkflowRunFields, succeeded: Condition["status"], why: Why): WorkflowRunFields {
+function ended(
+  { concurrency: _, ...fields }: WorkflowRunFields,
+  succeeded: Condition["status"],
+  why: Why,
+): WorkflowRunFields {
   const { reason, message, now, outputs = {} } = why;
   // Nobody waits for a place for files any more.
   const conditions = fields.conditions?.filter((each) => each.type !== "WorkspaceReady" || each.status === "True");

@@ -14,11 +14,11 @@ export type WorkflowRunEvent =
   /** Templates are referenced and their frozen copy does not exist yet; `name` is the name it is to have. */
   | { type: "FREEZE"; name: string }
   /** The graph is known: `jobs` are the ids of its jobs, `snapshotRef` names the frozen copy if there is one. */
-  | { type: "START"; jobs: readonly string[]; snapshotRef?: string; now: number }
+  | { type: "START"; jobs: readonly string[]; snapshotRef?: string; displayName?: string; now: number }
   /** It cannot be run as it is written, or what it refers to does not exist. */
   | { type: "INVALID"; reason: moves.InvalidReason; message: string; now: number }
-  /** Its jobs as their machines left them. */
-  | { type: "JOBS"; jobs: Record<string, JobStatus> }
+  /** Its jobs, and its places in concurrency groups, as their machines left them. */
+  | ({ type: "JOBS" } & moves.Members)
   /** Derived: every job ended well (see derive.ts); `outputs` are the run's own. */
   | { type: "JOBS_SUCCEEDED"; outputs?: Record<string, string>; now: number }
   /** Every job ended well, but an output of the run has no value or does not fit. */
@@ -28,11 +28,11 @@ export type WorkflowRunEvent =
   /** Derived: it is stopping and every job has ended. */
   | { type: "JOBS_ENDED"; outputs?: Record<string, string>; now: number }
   /** It has taken longer than spec.timeout. */
-  | { type: "TIME_OUT"; message: string; now: number }
+  | { type: "TIME_OUT"; message: string; outputs?: Record<string, string>; now: number }
   /** Somebody wants it to end; jobs that clean up may still run. `bySpec`: asked for by spec.shutdown. */
   | { type: "STOP"; message: string; bySpec?: true; now: number }
   /** Somebody wants it to end at once. */
-  | { type: "TERMINATE"; message: string; bySpec?: true; now: number }
+  | { type: "TERMINATE"; message: string; outputs?: Record<string, string>; bySpec?: true; now: number }
   /** Nothing new is to start. */
   | { type: "SUSPEND"; now: number }
   /** It is to go on. */
@@ -84,8 +84,7 @@ const charts = setup({
   },
   guards: {
     /** A job differs from what stands there. */
-    jobsChanged: ({ context }, { jobs }: { jobs: Record<string, JobStatus> }) =>
-      moves.jobsChanged(context.status, jobs),
+    jobsChanged: ({ context }, members: moves.Members) => moves.jobsChanged(context.status, members),
     everyJobSucceeded: ({ context }) => sumOfJobs(Object.values(context.status.jobs ?? {})) === "Succeeded",
     aJobFailed: ({ context }) => sumOfJobs(Object.values(context.status.jobs ?? {})) === "Failed",
     aJobIsActive: ({ context }) => Object.values(context.status.jobs ?? {}).some(isActive),

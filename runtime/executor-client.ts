@@ -59,6 +59,8 @@ export interface ExecuteRequest extends ExecutionId {
   readonly terminal?: TerminalSize;
   /** What the program leaves behind lives on until {@link ExecutorClient.cancel} comes with this name as its `runUid`. */
   readonly backgroundOwner?: string;
+  /** Directories, with colons between them, that come before those of PATH. */
+  readonly pathPrefix?: string;
 }
 
 /** Why the platform killed an execution. The decision is the agent's; the executor only remembers it. */

@@ -1,5 +1,5 @@
 import { group, version } from "#api/labels.ts";
-import { persistentWorkspaces } from "#api/resources.ts";
+import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
 import { type Access, reviewAccess } from "#kube/access-review.ts";
 import type { Requester } from "#kube/requester.ts";
 import type { Transport } from "#kube/transport.ts";
@@ -21,4 +21,14 @@ export function reviewUse(
   workspace: { readonly namespace: string; readonly name: string },
 ): Promise<Access> {
   return reviewAccess(transport, requester, { ...workspace, group, version, ...useOfWorkspace }, reviewTimeoutMs);
+}
+
+/** Asks whether somebody may create WorkflowRuns; errors as {@link reviewUse}. */
+export function reviewStart(transport: Transport, requester: Requester, namespace: string): Promise<Access> {
+  return reviewAccess(
+    transport,
+    requester,
+    { namespace, group, version, verb: "create", resource: workflowRuns.plural },
+    reviewTimeoutMs,
+  );
 }

@@ -13,7 +13,7 @@ import type { Clock } from "#kube/ports.ts";
 import type { Requester } from "#kube/requester.ts";
 import { type Client, pathOf, type ResourceType } from "#kube/resource.ts";
 import type { ApiRequest } from "#kube/transport.ts";
-import { reviewUse } from "./access-review.ts";
+import { reviewStart, reviewUse } from "./access-review.ts";
 
 /** What the rules look up; live, unless it says otherwise, since a cache may be behind the very object that is asked for. */
 export interface Lookups {
@@ -35,6 +35,8 @@ export interface Lookups {
   inSlices<T>(work: Work<T>): Promise<T>;
   /** Whether somebody has the right `use` on a workspace. */
   mayUse(requester: Requester, namespace: string, workspace: string): Promise<Access>;
+  /** Whether somebody may create WorkflowRuns. */
+  mayStart(requester: Requester, namespace: string): Promise<Access>;
 }
 
 /**
@@ -67,6 +69,7 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     recentWorkspace: read(persistentWorkspaces, { query: remembered }),
     recentWorkflowRun: read<KubeObject>(workflowRuns, { query: remembered, accept: metadataOnly }),
     inSlices: (work) => inSlices(work, clock),
+    mayStart: (requester, namespace) => reviewStart(client().transport, requester, namespace),
     mayUse: (requester, namespace, name) => reviewUse(client().transport, requester, { namespace, name }),
   };
 }

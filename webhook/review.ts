@@ -12,6 +12,7 @@ import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
 import { usageWarnings } from "./live-templates.ts";
 import type { Lookups } from "./lookups.ts";
 import { runtimeErrors } from "./run-runtime.ts";
+import { judgeSchedule } from "./schedule-permission.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 import { workflowActionErrors } from "./workflow-action.ts";
 import { workflowRunErrors } from "./workflow-run.ts";
@@ -78,6 +79,8 @@ async function withReferences(request: Review, lookups: Lookups): Promise<Verdic
   if (kind === "Workflow") {
     const { spec } = object as Workflow;
     if (oldObject !== undefined && jsonEqual((oldObject as Workflow).spec, spec)) return admitted;
+    const scheduled = await judgeSchedule(object as Workflow, namespace, request.requester, lookups);
+    if (scheduled.kind !== "admitted") return scheduled;
     return verdictOf([], await usageWarnings(spec, namespace, lookups));
   }
   // What a WorkflowRun refers to cannot change, and is frozen.

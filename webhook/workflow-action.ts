@@ -2,6 +2,7 @@ import type { FieldError } from "#api/field-error.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import { snapshotName } from "#api/names.ts";
 import { compileInputs } from "#workflows/inputs.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { overrideInputs } from "#workflows/run-inputs.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";
 import type { Lookups } from "./lookups.ts";
@@ -38,5 +39,5 @@ async function declaredInputs(
 ) {
   const revision = await lookups.snapshot(namespace, snapshotName(run.metadata.name, uid));
   const read = revision && readSnapshot(revision, run);
-  return read?.ok === true ? (read.snapshot.workflow?.spec.inputs ?? {}) : undefined;
+  return read?.ok === true ? plainTriggers(read.snapshot.workflow?.spec ?? {}).inputs : undefined;
 }

@@ -1,13 +1,13 @@
 import { formatDuration } from "#api/duration.ts";
 import type { Run, RunArtifactInput } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { apiVersion, stepComponent } from "#api/labels.ts";
+import { annotations, apiVersion, stepComponent } from "#api/labels.ts";
 import { childRunName } from "#api/names.ts";
 import { runs } from "#api/resources.ts";
 import type { CannotStartReason } from "#machines/step-status.ts";
 import { childMeta } from "./child-meta.ts";
 import { type Env, scriptVariables } from "./env.ts";
-import type { ContextValues } from "./expressions/evaluate.ts";
+import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { formatErrors } from "./field-error.ts";
 import { type ScriptWork, type Shell, type StepPlan, scriptOf } from "./plan.ts";
 import { compileScript } from "./script/compile-script.ts";
@@ -32,6 +32,8 @@ export interface ChildRunInput {
   /** What its expressions can see. */
   readonly values: ContextValues;
   readonly env: Env;
+  /** Of a step of an Action: names of the variables that the step which uses it sets. */
+  readonly ownAbove?: Iterable<string> | undefined;
   readonly artifactInputs?: readonly RunArtifactInput[];
 }
 
@@ -62,14 +64,22 @@ export function childRun(input: ChildRunInput): ChildRunResult {
   const { variables } = environment;
   const inputs = input.artifactInputs ?? [];
   const name = parent === undefined ? step.name : parent;
+  const directory =
+    step.work.kind === "run" && step.work.directory ? evaluateTemplate(step.work.directory, values) : undefined;
+  if (directory?.ok === false)
+    return { ok: false, reason: "ExpressionFailed", message: `working-directory: ${directory.message}` };
+  const own = [...(input.ownAbove ?? []), ...step.env.keys()].join(",");
   const run: Run = {
     apiVersion,
     kind: runs.kind,
-    metadata: childMeta(childRunNameOf(input), stepComponent, { owner, job, jobAttempt, runtime, step: name }),
+    metadata: {
+      ...childMeta(childRunNameOf(input), stepComponent, { owner, job, jobAttempt, runtime, step: name }),
+      ...(own !== "" && { annotations: { [annotations.stepEnv]: own } }),
+    },
     spec: {
       runtime,
       source: { inline: withProgram(compiled.script.source, shell, input.language) },
-      mode: { task: {} },
+      mode: { task: directory?.value ? { workingDir: directory.value } : {} },
       workspace: { name: input.workspace, kind: "PersistentWorkspace", apiGroup: apiVersion },
       ...(inputs.length === 0 ? {} : { artifactInputs: [...inputs] }),
       ...(variables.length === 0 ? {} : { env: variables }),

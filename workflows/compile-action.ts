@@ -7,6 +7,7 @@ import { compileEnv, compileOutputs } from "./compile-texts.ts";
 import { actionScopes } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { compileInputs } from "./inputs.ts";
+import { plainSteps } from "./plain/steps.ts";
 import type { ActionPlan, Compiled, Where } from "./plan.ts";
 import { unchecked } from "./uses.ts";
 
@@ -22,15 +23,17 @@ export function* compilingAction(
   spec: Spec,
   { path }: Pick<Where, "path"> = { path: "spec" },
 ): Work<Compiled<ActionPlan>> {
+  const formErrors: FieldError[] = [];
+  const plain = plainSteps(spec.steps, { path, errors: formErrors });
   const { inputs, errors } = compileInputs(spec.inputs, under(path, "inputs"));
-  const scopes = actionScopes([...inputs.keys()], knownSteps(spec.steps, unchecked), Object.keys(spec.env ?? {}));
+  const scopes = actionScopes([...inputs.keys()], knownSteps(plain, unchecked), Object.keys(spec.env ?? {}));
   const { env, errors: envErrors } = compileEnv(spec.env, () => scopes.env, under(path, "env"));
   const around = { path, runtime: undefined, scopes: scopes.step, uses: unchecked };
   const foreign = spec.steps.flatMap((step, index) => foreignErrors(step, under(path, "steps", index)));
   const { steps, errors: stepErrors } =
-    foreign.length > 0 ? { steps: [], errors: foreign } : yield* compileSteps(spec.steps, around);
+    foreign.length > 0 ? { steps: [], errors: foreign } : yield* compileSteps(plain, around);
   const { texts: outputs, errors: outputErrors } = compileOutputs(spec.outputs, scopes.outputs, under(path, "outputs"));
-  const all: FieldError[] = [...errors, ...envErrors, ...stepErrors, ...outputErrors];
+  const all: FieldError[] = [...formErrors, ...errors, ...envErrors, ...stepErrors, ...outputErrors];
   return all.length > 0 ? { ok: false, errors: all } : { ok: true, plan: { steps, env, inputs, outputs } };
 }
 

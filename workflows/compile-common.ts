@@ -65,9 +65,10 @@ function compileIf(value: unknown, scope: Scope, path: string): ConditionResult 
   return { ok: false, errors: [invalid(path, message, "Write it as a text, e.g. if: failure().")] };
 }
 
-function compileFlag(
+/** True, false, or one expression. */
+export function compileFlag(
   value: unknown,
-  scopes: CommonScopes,
+  scopes: Pick<CommonScopes, "rest">,
   path: string,
 ): { flag: Flag; errors: readonly FieldError[] } {
   if (value === undefined) return { flag: false, errors: [] };

@@ -1,7 +1,7 @@
-import type { JobSpec } from "#api/kinds/job.ts";
 import { forbidden, invalid, required } from "#api/validation/rule.ts";
 import type { Work } from "#api/work.ts";
 import { compileCommon } from "./compile-common.ts";
+import { compileConcurrency } from "./compile-concurrency.ts";
 import { compileSteps, knownSteps } from "./compile-steps.ts";
 import { compileStrategy } from "./compile-strategy.ts";
 import { compileEnv, compileTexts } from "./compile-texts.ts";
@@ -11,13 +11,14 @@ import type { NeededJob } from "./expressions/contexts.ts";
 import { type JobScopes, jobScopes } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import type { JobGraph } from "./graph.ts";
+import type { PlainJob } from "./plain/model.ts";
 import type { JobPlan, StepPlan, StepsWork, Where, WorkflowWork } from "./plan.ts";
 import { checkArtifacts } from "./references.ts";
-import { runtimeName } from "./runtime-name.ts";
+import { runtimeFor, runtimeName } from "./runtime-name.ts";
 import { checkUsedName } from "./used-name.ts";
 import { type Uses, useErrors } from "./uses.ts";
 
-export type Jobs = Readonly<Record<string, JobSpec>>;
+export type Jobs = Readonly<Record<string, PlainJob>>;
 
 /** What the jobs of a workflow stand in. */
 export interface Workflow {
@@ -33,7 +34,7 @@ export interface Workflow {
 type Result<Plan> = { readonly plan: Plan; readonly errors: readonly FieldError[] };
 
 /** Compiles one job. With errors the plan is not complete. */
-export function* compileJob(id: string, job: JobSpec, workflow: Workflow): Work<Result<JobPlan>> {
+export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work<Result<JobPlan>> {
   const { graph, jobs, where, uses } = workflow;
   const path = under(where.path, "jobs", id);
   const needs = graph.needs.get(id) ?? [];
@@ -54,6 +55,7 @@ export function* compileJob(id: string, job: JobSpec, workflow: Workflow): Work<
   const { env, errors: envErrors } = compileEnv(job.env, () => scopes.head, under(path, "env"));
   const { plan: work, errors: workErrors } = yield* compileJobWork(id, job, path, scopes, workflow);
   const { texts: outputs, errors: outputErrors } = compileTexts(job.outputs, scopes.outputs, under(path, "outputs"));
+  const { errors: groupErrors, ...group } = compileConcurrency(job.concurrency, scopes.head, path);
   const plan: JobPlan = {
     id,
     path,
@@ -61,17 +63,25 @@ export function* compileJob(id: string, job: JobSpec, workflow: Workflow): Work<
     ancestors: ancestorsOf(id, graph),
     dependents: graph.dependents.get(id) ?? [],
     ...common,
+    ...group,
     env,
     outputs,
     ...(strategy?.strategy === undefined ? {} : { strategy: strategy.strategy }),
     work,
   };
-  const errors = [...(strategy?.errors ?? []), ...commonErrors, ...envErrors, ...workErrors, ...outputErrors];
+  const errors = [
+    ...(strategy?.errors ?? []),
+    ...commonErrors,
+    ...groupErrors,
+    ...envErrors,
+    ...workErrors,
+    ...outputErrors,
+  ];
   return { plan, errors };
 }
 
 /** A job as expressions of others see it. */
-export function neededJob(id: string, job: JobSpec | undefined, uses: Uses): NeededJob {
+export function neededJob(id: string, job: PlainJob | undefined, uses: Uses): NeededJob {
   if (job?.uses === undefined) return { id, outputs: Object.keys(job?.outputs ?? {}) };
   const used = uses.workflow(job.uses);
   return { id, outputs: used.kind === "plan" ? [...used.plan.outputs.keys()] : undefined };
@@ -88,7 +98,7 @@ const noSteps: StepsWork = { kind: "steps", runsOn: { text: "", expressions: [] 
 
 function* compileJobWork(
   id: string,
-  job: JobSpec,
+  job: PlainJob,
   path: string,
   scopes: JobScopes,
   workflow: Workflow,
@@ -107,7 +117,7 @@ function* compileJobWork(
 
 function* compileStepsWork(
   id: string,
-  job: JobSpec,
+  job: PlainJob,
   path: string,
   scopes: JobScopes,
   { jobs, graph, where, uses }: Workflow,
@@ -118,8 +128,9 @@ function* compileStepsWork(
     const advice = "Set variables with env; with hands values to a Workflow.";
     errors.push(forbidden(under(path, "with"), "a job with steps has no with", advice));
   }
-  const at = under(path, "runs-on");
-  const name = job["runs-on"];
+  const isImage = job.container !== undefined;
+  const at = under(path, isImage ? "container" : "runs-on");
+  const name = job["runs-on"] && runtimeFor(job["runs-on"], isImage);
   if (name === undefined) {
     errors.push(required(at, `job "${id}" names no Runtime`, "Write runs-on with the name of a Runtime."));
   }
@@ -139,11 +150,11 @@ function* compileStepsWork(
     errors.push(...wrong);
     return { ...step, artifacts: references };
   });
-  return { plan: { kind: "steps", runsOn, steps: withArtifacts }, errors };
+  return { plan: { kind: "steps", runsOn, ...(isImage && { isImage }), steps: withArtifacts }, errors };
 }
 
 function compileWorkflowWork(
-  job: JobSpec,
+  job: PlainJob,
   name: string,
   path: string,
   scopes: JobScopes,

@@ -1,4 +1,3 @@
-import type { StepSpec } from "#api/kinds/job.ts";
 import { invalid } from "#api/validation/rule.ts";
 import type { Work } from "#api/work.ts";
 import { compileCommon } from "./compile-common.ts";
@@ -7,6 +6,7 @@ import type { KnownStep } from "./expressions/contexts.ts";
 import type { JobScopes } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { checkIdentifiers } from "./identifiers.ts";
+import type { PlainStep } from "./plain/model.ts";
 import type { StepPlan } from "./plan.ts";
 import type { Language } from "./script/language.ts";
 import { compileWork } from "./steps/kinds.ts";
@@ -27,7 +27,7 @@ export interface Surroundings {
 
 /** Compiles the steps without their artifacts. */
 export function* compileSteps(
-  specs: readonly StepSpec[],
+  specs: readonly PlainStep[],
   around: Surroundings,
 ): Work<{ steps: StepPlan[]; errors: FieldError[] }> {
   const path = under(around.path, "steps");
@@ -37,11 +37,11 @@ export function* compileSteps(
   }
   const errors = checkIdentifiers(
     "step",
-    specs.map((step, index) => [step.name, under(path, index, "name")]),
+    specs.map(({ id, name, origin }) => [name, under(around.path, ...origin, id === undefined ? "name" : "id")]),
   );
   const steps: StepPlan[] = [];
   for (const [index, spec] of specs.entries()) {
-    const at = under(path, index);
+    const at = under(around.path, ...spec.origin);
     const scopes = around.scopes(index, Object.keys(spec.env ?? {}));
     const { common, errors: faults } = compileCommon(spec, scopes, at);
     errors.push(...faults);
@@ -61,7 +61,7 @@ export function* compileSteps(
 }
 
 /** The steps as later expressions see them. */
-export function knownSteps(specs: readonly StepSpec[], uses: Uses): KnownStep[] {
+export function knownSteps(specs: readonly PlainStep[], uses: Uses): KnownStep[] {
   return specs.map(({ name, uses: action, suspend }) => {
     if (suspend !== undefined) return { name, outputs: Object.keys(suspend.outputs ?? {}) };
     const used = action === undefined ? undefined : uses.action(action);

@@ -1,17 +1,21 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { invalid, tooLong } from "#api/validation/rule.ts";
 import { finish, type Work } from "#api/work.ts";
-import { compileJob, type Jobs, neededJob } from "./compile-job.ts";
+import { compileConcurrency } from "./compile-concurrency.ts";
+import { compileJob, neededJob } from "./compile-job.ts";
 import { compileEnv, compileOutputs } from "./compile-texts.ts";
-import type { Template } from "./expressions/compile.ts";
+import { compileTemplate, type Template } from "./expressions/compile.ts";
 import { limits } from "./expressions/limits.ts";
-import { workflowScopes } from "./expressions/scopes.ts";
+import { type Scope, workflowScopes } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { following } from "./follow-uses.ts";
 import { buildGraph } from "./graph.ts";
 import { checkIdentifiers } from "./identifiers.ts";
 import { compileInputs } from "./inputs.ts";
+import { plainJobs } from "./plain/jobs.ts";
+import { plainTriggers } from "./plain/triggers.ts";
 import { type Compiled, type JobPlan, type StepPlan, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
+import { scheduleErrors } from "./schedule.ts";
 import { stepKind } from "./steps/kinds.ts";
 import type { Uses } from "./uses.ts";
 
@@ -21,7 +25,7 @@ export type { ActionPlan, Compiled, JobPlan, StepPlan, Where, WorkflowPlan } fro
 /** Most jobs of a workflow; the schema has the same. */
 export const maxJobs = 64;
 
-type Spec = Pick<WorkflowSpec, "jobs" | "inputs" | "outputs" | "env">;
+type Spec = WorkflowSpec;
 
 /**
  * Compiles a workflow with everything that it uses: the graph, ids, artifacts, inputs and every expression. Reports all errors that it
@@ -57,21 +61,27 @@ function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowP
     const message = ids.length === 0 ? "there is no job" : `there are ${ids.length} jobs`;
     return { ok: false, errors: [invalid(path, message, `Write 1 to ${maxJobs} jobs.`)] };
   }
-  yield* uses.prepare(spec.jobs);
-  const { graph, errors: graphErrors } = buildGraph(spec.jobs, path);
+  const errors: FieldError[] = [];
+  const jobs = plainJobs(spec, path, errors);
+  const on = plainTriggers(spec, where.path, errors);
+  yield* uses.prepare(jobs);
+  const { graph, errors: graphErrors } = buildGraph(jobs, path);
   const idErrors = checkIdentifiers(
     "job",
     ids.map((id) => [id, under(path, id)]),
   );
-  const { inputs, errors: inputErrors } = compileInputs(spec.inputs, under(where.path, "inputs"));
+  const { inputs, errors: inputErrors } = compileInputs(on.inputs, under(where.path, "inputs"));
   const inputNames = [...inputs.keys()];
   const scopes = workflowScopes(
     inputNames,
-    Object.entries(spec.jobs).map(([id, job]) => neededJob(id, job, uses)),
+    Object.entries(jobs).map(([id, job]) => neededJob(id, job, uses)),
   );
   const { env, errors: envErrors } = compileEnv(spec.env, () => scopes.env, under(where.path, "env"));
-  const errors = [...inputErrors, ...envErrors, ...idErrors, ...graphErrors];
-  const jobs: Jobs = spec.jobs;
+  const { errors: headErrors, ...head } = compileHead(spec, scopes.head, where.path);
+  errors.push(...inputErrors, ...envErrors, ...headErrors, ...idErrors, ...graphErrors);
+  errors.push(
+    ...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(where.path, "on", "schedule", at))),
+  );
   const around = { jobs, graph, inputs: inputNames, variables: [...env.keys()], uses, where };
   const plans = new Map<string, JobPlan>();
   for (const id of graph.order) {
@@ -82,7 +92,7 @@ function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowP
     plans.set(id, plan);
   }
   const { texts: outputs, errors: outputErrors } = compileOutputs(
-    spec.outputs,
+    on.outputs,
     scopes.outputs,
     under(where.path, "outputs"),
   );
@@ -94,7 +104,16 @@ function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowP
   }
   return errors.length > 0
     ? { ok: false, errors }
-    : { ok: true, plan: { order: graph.order, jobs: plans, env, inputs, outputs } };
+    : { ok: true, plan: { order: graph.order, jobs: plans, env, inputs, outputs, ...head } };
+}
+
+/** What concerns a run as a whole. */
+function compileHead(spec: Spec, scope: Scope, path: string) {
+  const group = compileConcurrency(spec.concurrency, scope, path);
+  const key = spec["run-name"] === undefined ? "name" : "run-name";
+  if (spec[key] === undefined) return group;
+  const { template, errors } = compileTemplate(spec[key], scope, under(path, key));
+  return { ...group, runName: template, errors: [...group.errors, ...errors] };
 }
 
 function expressionsOf({ work, outputs, env, ...job }: JobPlan): number {

@@ -159,8 +159,8 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
     want: [/there is no output "nope" in needs\.p\.outputs$/],
   },
   "an action of GitHub": {
-    yaml: step("uses: actions/checkout@v4"),
-    want: [/\.uses: "actions\/checkout@v4": actions\/checkout is an action of GitHub$/],
+    yaml: step("uses: actions/stale@v4"),
+    want: [/\.uses: "actions\/stale@v4": this action of GitHub is not built in$/],
   },
   "a workflow of a repository": {
     yaml: "{jobs: {a: {uses: ./.github/workflows/x.yml}}}",

@@ -20,6 +20,12 @@ export interface RetryPlan {
   readonly backoffMs: number;
 }
 
+/** A group of runs and jobs of which one is in progress at a time. */
+export interface ConcurrencyPlan {
+  readonly group: Template;
+  readonly cancelInProgress: Flag;
+}
+
 /** Programs that `shell` can name. */
 export type Shell = Exclude<Language, "other">;
 
@@ -29,6 +35,8 @@ export interface ScriptWork {
   readonly run: Template;
   /** What reads the script; without it the Runtime's interpreter, or the program of a `#!` line. */
   readonly shell?: Shell;
+  /** `working-directory`. */
+  readonly directory?: Template;
 }
 
 /** A value that a Resume supplies. */
@@ -89,6 +97,8 @@ export interface StepsWork {
   readonly kind: "steps";
   /** Name of the Runtime that runs the steps; with expressions each instance of a matrix may have another one. */
   readonly runsOn: Template;
+  /** It is the image of `container`, which names a Runtime by its letters and digits. */
+  readonly isImage?: true;
   readonly steps: readonly StepPlan[];
 }
 
@@ -120,6 +130,7 @@ export interface JobPlan {
   readonly continueOnError: Flag;
   readonly retry?: RetryPlan;
   readonly strategy?: StrategyPlan;
+  readonly concurrency?: ConcurrencyPlan;
   readonly work: StepsWork | WorkflowWork;
 }
 
@@ -131,6 +142,9 @@ export interface WorkflowPlan {
   readonly jobs: ReadonlyMap<string, JobPlan>;
   readonly env: EnvPlan;
   readonly inputs: ReadonlyMap<string, InputPlan>;
+  readonly concurrency?: ConcurrencyPlan;
+  /** What a run is shown as. */
+  readonly runName?: Template;
   /** Declared outputs by name, over `jobs`. */
   readonly outputs: ReadonlyMap<string, Template>;
 }

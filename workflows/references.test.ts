@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { buildGraph } from "./graph.ts";
 import { checkIdentifiers } from "./identifiers.ts";
+import { plainJobs } from "./plain/jobs.ts";
 import { checkArtifacts, parseArtifactReference } from "./references.ts";
 import { scope } from "./testing/templates.ts";
 
@@ -33,7 +34,7 @@ const jobs: Record<string, JobSpec> = {
   called: { uses: "other" },
   deploy: { "runs-on": "bash", needs: ["build", "called"], steps },
 };
-const { graph } = buildGraph(jobs, "spec.jobs");
+const { graph } = buildGraph(plainJobs({ jobs }), "spec.jobs");
 
 const check = (...artifacts: { from: string; path: string }[]) =>
   checkArtifacts({ name: "s", run: "true", artifacts }, "deploy", "spec.jobs.deploy.steps[0]", jobs, graph, scope);

@@ -1,16 +1,43 @@
 import { patterns } from "#api/schema.ts";
 import type { Template } from "./expressions/compile.ts";
 import { type ContextValues, type Evaluated, evaluateTemplate } from "./expressions/evaluate.ts";
+import { isMap, type Map_ } from "./github/model.ts";
 
 const label = new RegExp(patterns.label);
+
+/** The Runtime for the label of a runner or for an image: `ubuntu-24.04` is `ubuntu-24-04`, `ghcr.io/org/node:20` is `node-20`. */
+export const namedLike = (text: string): string =>
+  (
+    text
+      .split("@")[0]
+      ?.split("/")
+      .at(-1)
+      ?.toLowerCase()
+      .match(/[a-z0-9]+/g) ?? []
+  )
+    .join("-")
+    .slice(0, 63);
+
+/** What `runs-on` or the image of `container` means; a text with expressions stays until they have values. */
+export const runtimeFor = (text: string, isImage: boolean): string =>
+  !text.includes("${{") && (isImage || /^(ubuntu|macos|windows)-\d/.test(text)) ? namedLike(text) : text;
+
+/** The Runtime of a job as a file has it, which nobody may have checked; undefined where an expression chooses it. */
+export function writtenRuntime(job: unknown): string | undefined {
+  const { container, "runs-on": runsOn } = isMap(job) ? job : ({} as Map_);
+  const text = (isMap(container) ? container.image : container) ?? runsOn;
+  return typeof text === "string" && !text.includes("${{") ? runtimeFor(text, container !== undefined) : undefined;
+}
 
 /**
  * The name of the Runtime of a job, or of an instance of its matrix.
  *
  * @param values what `runs-on` may refer to: `matrix`, `strategy`, `needs`, `inputs` and `run`
  */
-export function runtimeName(runsOn: Template, values: ContextValues): Evaluated {
+export function runtimeName(runsOn: Template, values: ContextValues, isImage = false): Evaluated {
   const result = evaluateTemplate(runsOn, values);
-  if (!result.ok || (label.test(result.value) && result.value.length <= 63)) return result;
+  if (!result.ok) return result;
+  const value = runtimeFor(result.value, isImage);
+  if (label.test(value) && value.length <= 63) return { ok: true, value };
   return { ok: false, message: `"${result.value.slice(0, 80)}" cannot be the name of a Runtime` };
 }

@@ -6,21 +6,6 @@ const subdomain = new RegExp(patterns.subdomain);
 
 /** What GitHub has after `uses` and how one comes by without it. */
 const foreign: readonly (readonly [form: RegExp, message: string, advice: string])[] = [
-  [
-    /^actions\/checkout(@|$)/,
-    "actions/checkout is an action of GitHub",
-    "Write a step with run: `git clone --depth 1 URL .`; the steps after it find the files.",
-  ],
-  [
-    /^actions\/(upload|download)-artifact(@|$)/,
-    "artifacts need no action",
-    "Leave files in $KRUNTIME_ARTIFACTS_DIR; a step of a later job takes them with artifacts: [{from: jobs.JOB.artifacts.NAME, path: PATH}].",
-  ],
-  [
-    /^actions\/(setup-[a-z]+|cache)(@|$)/,
-    "tools and caches belong to the Runtime",
-    "Name a Runtime whose image has the tool in runs-on; its workspace keeps files between steps.",
-  ],
   [/^docker:\/\//, "a step runs in a Pod of the Runtime", "Make a Runtime with that image and name it in runs-on."],
   [
     /\.ya?ml(@|$)/,
@@ -29,8 +14,8 @@ const foreign: readonly (readonly [form: RegExp, message: string, advice: string
   ],
   [
     /[/@]/,
-    "actions of GitHub cannot be used",
-    "Write what it does as a step with run, or as an object of kind Action of your own, and write its name.",
+    "this action of GitHub is not built in",
+    "Write what it does as a step with run or as an Action; krt workflow import does that for a file of GitHub.",
   ],
 ];
 

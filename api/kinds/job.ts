@@ -1,5 +1,5 @@
 import { type Static, Type } from "@sinclair/typebox";
-import { AnyValue, AtomicList, Duration, Enum, ListMap, MapOf, RelativePath } from "../schema.ts";
+import { AnyValue, AtomicList, Duration, Enum, MapOf, RelativePath } from "../schema.ts";
 
 /** Ids of jobs and names of steps. */
 export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
@@ -30,9 +30,33 @@ const Retry = () =>
     ),
   );
 
+const Minutes = () =>
+  Type.Optional(Type.Number({ description: "`timeout`, in minutes.", minimum: 0, maximum: 525600 }));
+const Directory = () =>
+  Type.Optional(Expression("Where scripts run, from the directory of the job; may have expressions.", 1024));
+const Shell = () => Type.Optional(Type.String({ description: "Shell of `run`.", maxLength: 63 }));
+
+export const Defaults = () =>
+  Type.Optional(
+    Type.Object(
+      {
+        run: Type.Object({ shell: Shell(), "working-directory": Directory() }, { description: "Of steps with `run`." }),
+      },
+      { description: "What holds for steps that do not say it themselves." },
+    ),
+  );
+
+export const Concurrency = () =>
+  Type.Optional(
+    AnyValue({ description: "A group of which one runs at a time: its name, or `{group, cancel-in-progress}`." }),
+  );
+
 export const StepSpec = Type.Object(
   {
-    name: Type.String({ description: "Name of the step in its job.", maxLength: 63, pattern: identifierPattern }),
+    id: Type.Optional(
+      Type.String({ description: "What the step is known by in its job.", maxLength: 63, pattern: identifierPattern }),
+    ),
+    name: Type.Optional(Expression("Without `id`, what the step is known by: this, without spaces.", 256)),
     if: Condition(),
     env: Env(),
     timeout: Type.Optional(Duration("Longest time of the step.")),
@@ -52,7 +76,8 @@ export const StepSpec = Type.Object(
       ),
     ),
     run: Type.Optional(Type.String({ description: "Script to run.", minLength: 1, maxLength: 262144 })),
-    shell: Type.Optional(Type.String({ description: "Shell of `run`.", maxLength: 63 })),
+    shell: Shell(),
+    "working-directory": Directory(),
     // Checked by admission, which can tell what to write instead of an action of GitHub.
     uses: Type.Optional(Type.String({ description: "Action to run.", minLength: 1, maxLength: 253 })),
     with: With(),
@@ -77,9 +102,7 @@ export const StepSpec = Type.Object(
         { description: "A gate: waits for a Resume." },
       ),
     ),
-    id: foreign(),
-    "working-directory": foreign(),
-    "timeout-minutes": foreign(),
+    "timeout-minutes": Minutes(),
   },
   {
     "x-kubernetes-validations": [
@@ -98,7 +121,7 @@ export const JobSpec = Type.Object(
       Type.String({ description: "Runtime that runs the steps; may have expressions.", minLength: 1, maxLength: 1024 }),
     ),
     needs: Type.Optional(
-      AtomicList(Type.String({ maxLength: 63 }), { description: "Jobs that must succeed first.", maxItems: 64 }),
+      Type.Unsafe<string | string[]>(AnyValue({ description: "Jobs that must succeed first: one id, or a list." })),
     ),
     if: Condition(),
     env: Env(),
@@ -119,22 +142,29 @@ export const JobSpec = Type.Object(
     ),
     retry: Retry(),
     steps: Type.Optional(
-      ListMap(StepSpec, ["name"], { description: "Steps, one after the other.", minItems: 1, maxItems: 128 }),
+      AtomicList(StepSpec, { description: "Steps, one after the other.", minItems: 1, maxItems: 128 }),
     ),
     uses: Type.Optional(
       Type.String({ description: "Reusable Workflow that is the job.", minLength: 1, maxLength: 253 }),
     ),
     with: With(),
-    name: foreign(),
-    container: foreign(),
-    services: foreign(),
+    name: Type.Optional(Expression("What the job is for, for who reads it.", 256)),
+    container: Type.Optional(
+      AnyValue({ description: "An image, or `{image, env}`: the job runs on the Runtime that is named like it." }),
+    ),
+    services: Type.Optional(
+      MapOf(AnyValue(), {
+        description: "Servers that live as long as the job: `{image, env, ports, options}`.",
+        maxProperties: 16,
+      }),
+    ),
     snapshot: foreign(),
     permissions: foreign(),
-    concurrency: foreign(),
+    concurrency: Concurrency(),
     environment: foreign(),
-    defaults: foreign(),
+    defaults: Defaults(),
     secrets: foreign(),
-    "timeout-minutes": foreign(),
+    "timeout-minutes": Minutes(),
   },
   {
     "x-kubernetes-validations": [

@@ -61,6 +61,13 @@ const Mode = Type.Object(
       Type.Object(
         {
           entrypoint: Type.Optional(RelativePath("Script inside a Git source; default `script`.")),
+          workingDir: Type.Optional(
+            Type.String({
+              description: "Where the program starts, from the directory of the Run.",
+              minLength: 1,
+              maxLength: 4096,
+            }),
+          ),
           args: Type.Optional(
             AtomicList(Type.String({ maxLength: 8192 }), {
               description: "Arguments of the script, or the command itself when there is no source.",

@@ -192,6 +192,16 @@ export const JobStatus = Type.Object({
 });
 export type JobStatus = Static<typeof JobStatus>;
 
+export const ConcurrencyStatus = Type.Object({
+  phase: Enum(["Pending", "InProgress", "Cancelling", "Cancelled"], { description: "Where it is in its group." }),
+  job: Type.Optional(Type.String({ description: "The job; absent for the run as a whole.", maxLength: 72 })),
+  group: Type.String({ description: "Name of the group in the namespace, in lower case.", maxLength: 256 }),
+  cancelInProgress: Type.Optional(Type.Boolean({ description: "What is in progress before it has to end." })),
+  joinTime: Time("When it asked for its turn."),
+  message: message(),
+});
+export type ConcurrencyStatus = Static<typeof ConcurrencyStatus>;
+
 /** Actions that are recorded and whose own status is not known to be written; with so many, further ones wait. */
 export const maxAppliedActions = 32;
 
@@ -201,6 +211,13 @@ export const WorkflowRunStatus = Type.Object(
     observedGeneration: ObservedGeneration(),
     reason: reason(),
     message: message(),
+    displayName: Type.Optional(Type.String({ description: "`run-name` or `name` of the Workflow.", maxLength: 256 })),
+    concurrency: Type.Optional(
+      AtomicList(ConcurrencyStatus, {
+        description: "The run and its jobs, while they are in a concurrency group.",
+        maxItems: 321,
+      }),
+    ),
     suspended: Type.Optional(Type.Boolean({ description: "Nothing new is started." })),
     attempt: Type.Optional(Type.Integer({ description: "Rises by one with each Retry.", minimum: 1 })),
     inputs: Type.Optional(

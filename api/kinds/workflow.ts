@@ -1,7 +1,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import type { Resource } from "../meta.ts";
-import { Conditions, ListMap, ObservedGeneration } from "../schema.ts";
-import { Env, foreign, Inputs, Jobs, Outputs, StepSpec } from "./job.ts";
+import { AnyValue, AtomicList, Conditions, ObservedGeneration, Time } from "../schema.ts";
+import { Concurrency, Defaults, Env, foreign, Inputs, Jobs, Outputs, StepSpec } from "./job.ts";
 
 export const WorkflowSpec = Type.Object(
   {
@@ -9,15 +9,20 @@ export const WorkflowSpec = Type.Object(
     outputs: Outputs(),
     env: Env(),
     jobs: Jobs("Jobs by id."),
-    on: foreign(),
-    // The key `on` as YAML 1.1 reads it, and with it kubectl.
-    true: foreign(),
-    name: foreign(),
+    on: Type.Optional(
+      AnyValue({ description: "`schedule`, and the inputs of `workflow_dispatch` and `workflow_call`." }),
+    ),
+    true: Type.Optional(AnyValue({ description: "The key `on` as YAML 1.1 reads it, and with it kubectl." })),
+    name: Type.Optional(
+      Type.String({ description: "What its runs are shown as, without `run-name`.", maxLength: 256 }),
+    ),
     description: foreign(),
-    "run-name": foreign(),
+    "run-name": Type.Optional(
+      Type.String({ description: "What a run is shown as; may have expressions.", maxLength: 1024 }),
+    ),
     permissions: foreign(),
-    concurrency: foreign(),
-    defaults: foreign(),
+    concurrency: Concurrency(),
+    defaults: Defaults(),
   },
   { description: "A template for WorkflowRuns." },
 );
@@ -28,7 +33,7 @@ export const ActionSpec = Type.Object(
     inputs: Inputs(),
     outputs: Outputs(),
     env: Env(),
-    steps: ListMap(StepSpec, ["name"], { description: "Steps; each has `run`.", minItems: 1, maxItems: 128 }),
+    steps: AtomicList(StepSpec, { description: "Steps; each has `run`.", minItems: 1, maxItems: 128 }),
     runs: foreign(),
     name: foreign(),
     author: foreign(),
@@ -43,6 +48,7 @@ export const WorkflowStatus = Type.Object(
   {
     observedGeneration: ObservedGeneration(),
     jobs: Type.Optional(Type.Integer({ description: "Number of jobs.", minimum: 0 })),
+    lastScheduleTime: Type.Optional(Time("The last time of `on.schedule` for which a run was started.")),
     conditions: Type.Optional(Conditions()),
   },
   { description: "Whether it compiles." },

@@ -5,7 +5,7 @@ import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { fromStart, type LogItem } from "#client/logs/logs.ts";
 import { readFamily } from "#client/workflows/family.ts";
-import { type StepRun, stepRuns } from "#client/workflows/step-runs.ts";
+import { failedSteps, type StepRun, stepRuns } from "#client/workflows/step-runs.ts";
 import { StepStreams } from "#client/workflows/step-streams.ts";
 import { renderTree } from "#client/workflows/tree.ts";
 import { noneUsed } from "#client/workflows/used-runs.ts";
@@ -17,6 +17,7 @@ import type { Display } from "../progress/display.ts";
 import { LiveDisplay } from "../progress/live.ts";
 import { recordText } from "../progress/log-line.ts";
 import { PlainDisplay } from "../progress/plain.ts";
+import { tailLines, unquoted } from "../progress/tails.ts";
 import { lacksOf } from "../progress/waits.ts";
 import { clusterError } from "./errors.ts";
 import { type Ending, onInterrupt } from "./interrupt.ts";
@@ -93,7 +94,24 @@ export async function followWorkflowRun(
   const lines = renderTree(ended, { now: clock.now(), color: out.color, used: usedAtEnd, ...(order && { order }) });
   out.write(`${out.isTerminal ? "" : "\n"}${lines.map((line) => `${line}\n`).join("")}`);
   if (ended.status?.phase === "Succeeded") return exitCodes.succeeded;
+  if (!env.interrupted.aborted) out.write((await failedOutput(ended, session)).map((line) => `${line}\n`).join(""));
   return env.interrupted.aborted ? exitCodes.interrupted : exitCodes.failed;
+}
+
+/** Of so many steps that failed the last lines are shown; `krt logs --failed` has all. */
+const maxFailed = 5;
+
+/** What the steps that failed printed last, as far as it can be read and the tree has not quoted it. */
+async function failedOutput(run: WorkflowRun, session: Session): Promise<string[]> {
+  const family = await readFamily(run, session);
+  const failed = failedSteps([run, ...family.workflowRuns]);
+  const steps = stepRuns(run, family).steps.filter(({ runName, earlier }) => failed.has(runName) && !earlier);
+  const read = steps.slice(0, maxFailed).map(async ({ runName, path }) => {
+    const items = await Array.fromAsync(await readLog(runName, { tailLines }, session, session.env.interrupted));
+    const lines = unquoted(items.map(textOf), failed.get(runName) ?? "");
+    return lines.length === 0 ? [] : ["", `${path.join("/")} failed`, ...lines];
+  });
+  return (await Promise.all(read.map((reading) => reading.catch(() => [])))).flat();
 }
 
 const stopping = (name: string, display: Display, { client, namespace }: Session): Ending => ({
@@ -120,15 +138,14 @@ export async function orderOf(
   run: WorkflowRun,
   { client, namespace }: Session,
 ): Promise<readonly string[] | undefined> {
-  const { compileWorkflow } = await import("#workflows/compile-workflow.ts");
+  const { jobOrder } = await import("#workflows/plain/jobs.ts");
   const { jobs, workflowRef } = run.spec;
   const read = async (): Promise<Record<string, JobSpec> | undefined> => {
     if (jobs !== undefined || workflowRef === undefined) return jobs;
     return (await client.of(workflows).get({ name: workflowRef.name, namespace })).spec.jobs;
   };
   const found = await read().catch(() => undefined);
-  const compiled = found === undefined ? undefined : compileWorkflow({ jobs: found });
-  return compiled?.ok ? compiled.plan.order : undefined;
+  return found && jobOrder(found);
 }
 
 /** The output of the steps of a WorkflowRun, each from its beginning. */

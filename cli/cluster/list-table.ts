@@ -22,6 +22,9 @@ export interface TableOptions extends Pick<ListOptions, "namespace" | "labelSele
   readonly wide: boolean;
 }
 
+/** Tables end with the newest, where the eye is. Times of creation have one form, and compare as texts. */
+export const byAge = (a = "", b = ""): number => Number(a > b) - Number(a < b);
+
 const accept = "application/json;as=Table;v=v1;g=meta.k8s.io";
 
 /** Rows in one answer: few round trips, and answers that the server makes in a moment. */
@@ -50,7 +53,7 @@ async function readPages(
   resource: ResourceType<KubeObject>,
   { namespace, labelSelector, fieldSelector, wide }: TableOptions,
 ): Promise<ListedTable> {
-  const rows: string[][] = [];
+  const rows: { created: string; cells: string[] }[] = [];
   let columns: number[] = [];
   let headers: string[] = [];
   for (let token: string | undefined; ; ) {
@@ -62,7 +65,7 @@ async function readPages(
         fieldSelector,
         limit: String(pageSize),
         continue: token,
-        includeObject: namespace === undefined ? "Metadata" : "None",
+        includeObject: "Metadata",
       },
       accept,
     });
@@ -75,9 +78,12 @@ async function readPages(
       const shown = columns
         .map((at) => cells[at])
         .map((cell) => (cell === null || cell === undefined ? "" : String(cell)));
-      rows.push(namespace === undefined ? [object?.metadata.namespace ?? "", ...shown] : shown);
+      const { creationTimestamp: created = "", namespace: place = "" } = object?.metadata ?? {};
+      rows.push({ created, cells: namespace === undefined ? [place, ...shown] : shown });
     }
     token = page.metadata.continue || undefined;
-    if (token === undefined) return { headers: namespace === undefined ? ["NAMESPACE", ...headers] : headers, rows };
+    if (token !== undefined) continue;
+    const sorted = rows.sort((a, b) => byAge(a.created, b.created)).map(({ cells }) => cells);
+    return { headers: namespace === undefined ? ["NAMESPACE", ...headers] : headers, rows: sorted };
   }
 }

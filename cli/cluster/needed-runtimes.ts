@@ -1,4 +1,6 @@
 import { requireRuntime } from "#client/runs/runs.ts";
+import { listed } from "#workflows/github/model.ts";
+import { writtenRuntime } from "#workflows/runtime-name.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { CliError } from "../errors.ts";
 import { entries, member } from "../manifests/members.ts";
@@ -25,9 +27,9 @@ export async function neededRuntimes(
 ): Promise<Need[]> {
   const needs: Need[] = [];
   for (const [id, job] of certain(entries(jobs))) {
-    const [runtime, uses] = [member(job, "runs-on"), member(job, "uses")];
+    const [runtime, uses] = [writtenRuntime(job), member(job, "uses")];
     const here = [...path, id];
-    if (typeof runtime === "string" && !runtime.includes("${{")) needs.push({ job: here.join("/"), runtime });
+    if (runtime !== undefined) needs.push({ job: here.join("/"), runtime });
     if (typeof uses === "string" && here.length < maxLevels) {
       needs.push(...(await neededRuntimes(await jobsOf(uses), jobsOf, here)));
     }
@@ -39,10 +41,8 @@ export async function neededRuntimes(
 function certain(jobs: readonly [string, unknown][]): [string, unknown][] {
   const found = new Map<string, unknown>();
   const isReady = ([id, job]: [string, unknown]) => {
-    const needs = member(job, "needs") ?? [];
-    return (
-      !found.has(id) && member(job, "if") === undefined && Array.isArray(needs) && needs.every((n) => found.has(n))
-    );
+    const needs = listed(member(job, "needs"));
+    return !found.has(id) && member(job, "if") === undefined && needs.every((n) => found.has(n));
   };
   for (let ready = jobs.filter(isReady); ready.length > 0; ready = jobs.filter(isReady)) {
     for (const [id, job] of ready) found.set(id, job);

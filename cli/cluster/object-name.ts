@@ -13,13 +13,15 @@ const called: readonly (readonly [resource: ResourceType<KubeObject>, short: str
 ];
 
 /** The kind that a word means to kubectl: `runs`, `wfr`, `run.kruntimes.io`. */
-export function kindCalled(word: string): string | undefined {
+export const kindCalled = (word: string): string | undefined => resourceCalled(word)?.kind;
+
+export function resourceCalled(word: string): ResourceType<KubeObject> | undefined {
   const lower = word.toLowerCase();
   const found = called.find(([{ kind, plural, group }, short]) => {
     const singular = kind.toLowerCase();
     return [singular, plural, short, `${singular}.${group}`, `${plural}.${group}`].includes(lower);
   });
-  return found?.[0].kind;
+  return found?.[0];
 }
 
 /** The name in `run/NAME` or, as `-o name` writes it, `run.kruntimes.io/NAME`; what names another kind stays as it is. */

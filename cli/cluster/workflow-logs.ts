@@ -5,8 +5,9 @@ import type { LogItem, RunLogOptions } from "#client/logs/logs.ts";
 import { type Paint, paint } from "#client/text.ts";
 import { readFamily } from "#client/workflows/family.ts";
 import { followSteps } from "#client/workflows/follow-steps.ts";
-import { type StepRun, type StepRuns, stepRuns } from "#client/workflows/step-runs.ts";
+import { failedSteps, type StepRun, type StepRuns, stepRuns } from "#client/workflows/step-runs.ts";
 import { DeletedError } from "#kube/watch-object.ts";
+import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { recordText, separator, terminalText } from "../progress/log-line.ts";
@@ -30,15 +31,29 @@ const colors: readonly Paint[] = ["cyan", "yellow", "green", "magenta", "blue"];
 export async function showWorkflowLogs(
   name: string,
   { attempt, ...options }: RunLogOptions,
-  timestamps: boolean,
+  {
+    timestamps,
+    job,
+    failed,
+  }: { readonly timestamps: boolean; readonly job?: string | undefined; readonly failed?: true | undefined },
   session: Session,
 ): Promise<ExitCode> {
   const { client, namespace } = session;
   const run = await client.of(workflowRuns).get({ name, namespace });
   // What has ended is shown in order, like any other.
   const follow = options.follow === true && !hasEnded(run.status?.phase);
-  const printer = new Printer({ ...options, follow }, timestamps, session);
+  const ids = Object.keys(run.status?.jobs ?? {});
+  if (job !== undefined && ids.length > 0 && !ids.includes(job)) {
+    throw new CliError(`WorkflowRun ${name} has no job ${job}`, {
+      advice: suggestion(job, ids) ?? `It has ${ids.filter((id) => !id.includes(".")).join(", ")}.`,
+    });
+  }
   const begun = await readSteps(run, session);
+  const isWanted = (step: StepRun) =>
+    (job === undefined || `${step.job}.`.startsWith(`${job}.`)) &&
+    (!failed || (!step.earlier && begun.failed.has(step.runName)));
+  if (failed && !begun.steps.some(isWanted)) session.env.err.write("krt: no step has failed there\n");
+  const printer = new Printer({ ...options, follow }, { timestamps, isWanted }, session);
   if (attempt === undefined) tellMissing(begun, session);
   const steps = ofAttempt(begun.steps, attempt);
   if (follow) await showAsTheyBegin(run, steps, attempt, printer, session);
@@ -53,11 +68,12 @@ const ofAttempt = (steps: readonly StepRun[], attempt: number | undefined): read
 interface Steps extends StepRuns {
   /** Kinds that the caller may not list, so that more may be there. */
   readonly hidden: readonly string[];
+  readonly failed: ReturnType<typeof failedSteps>;
 }
 
 async function readSteps(run: WorkflowRun, session: Session): Promise<Steps> {
   const [order, family] = await Promise.all([orderOf(run, session), readFamily(run, session)]);
-  return { ...stepRuns(run, family, order), hidden: family.hidden };
+  return { ...stepRuns(run, family, order), hidden: family.hidden, failed: failedSteps([run, ...family.workflowRuns]) };
 }
 
 /** What is not shown for want of the right to list a kind. */
@@ -92,22 +108,29 @@ async function showAsTheyBegin(
   }
 }
 
+interface Shows {
+  readonly timestamps: boolean;
+  isWanted(step: StepRun): boolean;
+}
+
 /** Writes lines of several logs without mixing them up within a line. */
 class Printer {
   code: ExitCode = exitCodes.succeeded;
   readonly #options: RunLogOptions;
-  readonly #timestamps: boolean;
+  readonly #shows: Shows;
   readonly #session: Session;
   readonly #gone: { readonly label: string; readonly pod: string }[] = [];
   #shown = 0;
 
-  constructor(options: RunLogOptions, timestamps: boolean, session: Session) {
+  constructor(options: RunLogOptions, shows: Shows, session: Session) {
     this.#options = options;
-    this.#timestamps = timestamps;
+    this.#shows = shows;
     this.#session = session;
   }
 
-  async show({ runName, path, earlier }: StepRun): Promise<void> {
+  async show(step: StepRun): Promise<void> {
+    if (!this.#shows.isWanted(step)) return;
+    const { runName, path, earlier } = step;
     const { env } = this.#session;
     const label = path.join("/");
     // What has ended has no more to come.
@@ -144,7 +167,7 @@ class Printer {
     const { out, err } = this.#session.env;
     const output = item.stream === "stdout" ? out : err;
     const before = `${label}${separator(item.stream)}`;
-    const time = this.#timestamps ? `${item.time} ` : "";
+    const time = this.#shows.timestamps ? `${item.time} ` : "";
     const text = terminalText(recordText({ ...item, run: "", seq: item.seq ?? 1 }), output.color);
     output.write(Buffer.from(`${output.color ? paint(before, color) : before}${time}${text}\n`));
   }

@@ -31,8 +31,10 @@ test("logs takes its API server, and whom it trusts, from the kubeconfig alone: 
   expect([...new Set(flags)].sort()).toEqual([
     "--attempt",
     "--context",
+    "--failed",
     "--follow",
     "--help",
+    "--job",
     "--kubeconfig",
     "--namespace",
     "--since",

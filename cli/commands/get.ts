@@ -1,13 +1,15 @@
 import type { KubeObject } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import { resourceCalled } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster, type Session } from "../cluster/session.ts";
 import { forEachName } from "../cluster/several.ts";
-import type { ExitCode } from "../exit-codes.ts";
+import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { writeAs } from "../output/for-people.ts";
 import { type Format, formatHelp, parseFormat, show } from "../output/format.ts";
 import { type AddCommand, withExamples } from "./command.ts";
+import { showList } from "./show-list.ts";
 
 interface Flags extends ClusterFlags {
   readonly output?: string;
@@ -18,18 +20,40 @@ export const addGet: AddCommand = (parent, env, end) => {
   const command = parent
     .command("get")
     .summary("show Runs by name")
-    .description("Shows Runs by name, as a table or as data.")
+    .description(
+      "Shows Runs by name, as a table or as data; other kinds as kubectl names them: workflowrun/NAME, runtimes.",
+    )
     .argument("<NAME...>", "names of Runs")
     .option("-o, --output <format>", formatHelp)
     .action(async (names: string[], flags: Flags) => {
       const format = parseFormat(flags.output);
-      end(await inCluster(flags, env, (session) => getNamed(runs, names, format, session)));
+      end(await inCluster(flags, env, (session) => getAny(names, format, session)));
     });
   withExamples(withClusterOptions(command), env, "get", [
     ["A Run with everything that the cluster knows of it", "get hello -o yaml"],
     ["A value that it handed back", "get hello -o jsonpath='{.status.outputs.version}'"],
   ]);
 };
+
+/** Fingers that know kubectl begin with a kind. A Run may be named like one, and comes first. */
+async function getAny(words: readonly string[], format: Format, session: Session): Promise<ExitCode> {
+  const { client, namespace } = session;
+  const [first = "", ...names] = words;
+  if (first.includes("/")) return getNamed(resourceCalled(first.split("/")[0] ?? "") ?? runs, words, format, session);
+  const resource = resourceCalled(first);
+  if (
+    resource === undefined ||
+    (await client
+      .of(runs)
+      .get({ name: first, namespace })
+      .catch(() => undefined))
+  ) {
+    return getNamed(runs, words, format, session);
+  }
+  if (names.length > 0) return getNamed(resource, names, format, session);
+  await showList(resource, { format, allNamespaces: false }, session);
+  return exitCodes.succeeded;
+}
 
 /** Shows the objects of these names; tells of each that is not there. */
 export async function getNamed<T extends KubeObject>(

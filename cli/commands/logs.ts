@@ -1,3 +1,4 @@
+import { Option } from "commander";
 import { runs } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
 import { fromStart, type RunLogOptions } from "#client/logs/logs.ts";
@@ -20,6 +21,8 @@ interface Flags extends ClusterFlags {
   readonly since?: number;
   readonly sinceTime?: string;
   readonly timestamps?: true;
+  readonly job?: string;
+  readonly failed?: true;
 }
 
 /** `krt logs NAME | workflowrun/NAME` */
@@ -35,15 +38,19 @@ export const addLogs: AddCommand = (parent, env, end) => {
     .option("-f, --follow", "go on until the end")
     .option("--tail <lines>", "only the newest lines, at most 500 (default: all)", wholeNumber(1, 500))
     .option("--attempt <number>", "only this attempt of the Run, or of each job of the workflow", wholeNumber(1))
+    .option("--job <id>", "of a workflow: only this job, or this instance of its matrix")
+    .addOption(
+      new Option("--failed", "of a workflow: only the steps that have failed").conflicts(["follow", "attempt"]),
+    )
     .option("--since <duration>", "only what is not older, e.g. 10m", duration)
     .option("--since-time <time>", "only what is not older, e.g. 2026-01-31T12:00:00Z")
     .option("--timestamps", "begin each line with its time")
     .action(async (name: string, flags: Flags) => {
-      const { timestamps = false } = flags;
+      const { timestamps = false, job, failed } = flags;
       const options = optionsOf(flags, env);
-      const { kind, name: object } = parseTarget(name);
+      const { kind, name: object } = parseTarget(name, job !== undefined || failed === true);
       const code = await inCluster(flags, env, async (session) => {
-        if (kind === "WorkflowRun") return showWorkflowLogs(object, options, timestamps, session);
+        if (kind === "WorkflowRun") return showWorkflowLogs(object, options, { timestamps, job, failed }, session);
         const isTold = flags.follow === true && (await tellNotBegun(object, true, session));
         let isEmpty = true;
         {
@@ -62,6 +69,7 @@ export const addLogs: AddCommand = (parent, env, end) => {
   withExamples(withClusterOptions(command), env, "logs", [
     ["All of it, and what comes", "logs hello -f"],
     ["The last lines of the second attempt", "logs hello --attempt 2 --tail 20"],
+    ["What went wrong in one job", "logs release-x7k2p --job test --failed"],
     ["All steps of a workflow, while it runs", "logs -f workflowrun/release-x7k2p"],
   ]);
 };
@@ -88,11 +96,16 @@ function optionsOf({ follow, tail, attempt, since, sinceTime }: Flags, { clock }
   return { ...place, follow, attempt, sinceTime: from };
 }
 
-function parseTarget(text: string): { readonly kind: "Run" | "WorkflowRun"; readonly name: string } {
+function parseTarget(
+  text: string,
+  isOfWorkflow: boolean,
+): { readonly kind: "Run" | "WorkflowRun"; readonly name: string } {
   const slash = text.indexOf("/");
-  if (slash < 0) return { kind: "Run", name: text };
+  if (slash < 0) return { kind: isOfWorkflow ? "WorkflowRun" : "Run", name: text };
   const kind = kindCalled(text.slice(0, slash));
   const name = text.slice(slash + 1);
+  if (kind === "Run" && isOfWorkflow)
+    throw new CliError("--job and --failed are for workflows", { advice: "Write workflowrun/NAME." });
   if ((kind === "Run" || kind === "WorkflowRun") && name !== "") return { kind, name };
   throw new CliError(`${text} names neither a Run nor a WorkflowRun`, { advice: "Write NAME or workflowrun/NAME." });
 }

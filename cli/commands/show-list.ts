@@ -3,7 +3,7 @@ import { printable } from "#client/text.ts";
 import { listAll } from "#kube/client.ts";
 import type { ListOptions, ResourceType } from "#kube/resource.ts";
 import { namespaceProblem } from "../cluster/errors.ts";
-import { listTable } from "../cluster/list-table.ts";
+import { byAge, listTable } from "../cluster/list-table.ts";
 import type { Session } from "../cluster/session.ts";
 import { writeAs } from "../output/for-people.ts";
 import { type Format, show } from "../output/format.ts";
@@ -58,7 +58,8 @@ async function listText<T extends KubeObject>(
     return `${tableLines(table.headers, rows).join("\n")}\n`;
   }
   const list = await listAll(client.of(resource), { ...selection, limit: pageSize });
-  const items = keep === undefined ? list.items : list.items.filter(keep);
+  const items = list.items.filter(keep ?? Boolean);
+  if (format.as === "table") items.sort((a, b) => byAge(a.metadata.creationTimestamp, b.metadata.creationTimestamp));
   if (items.length === 0) return undefined;
   return show(items, { resource, format, now: env.clock.now(), allNamespaces, list: true });
 }

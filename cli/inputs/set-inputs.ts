@@ -2,6 +2,7 @@ import { formatFieldError } from "#api/field-error.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { workflows } from "#api/resources.ts";
 import { compileInputs, type InputValue, inputValues } from "#workflows/inputs.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { member } from "../manifests/members.ts";
@@ -21,7 +22,7 @@ export function typedInputs(
   given: Given,
   before: Readonly<Record<string, unknown>> = {},
 ): Record<string, unknown> {
-  const { inputs } = compileInputs(spec.inputs, "spec.inputs");
+  const { inputs } = compileInputs(plainTriggers(spec).inputs, "spec.inputs");
   const used = `Workflow ${metadata.name}`;
   const wanted = { ...before, ...given };
   const result = inputValues(inputs, wanted, used, "inputs");

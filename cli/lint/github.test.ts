@@ -30,50 +30,22 @@ ${indented(job, 6)}
 
 /** Keys and forms that people bring along from GitHub Actions, and words of what they are told. */
 const habits: Record<string, [place: Parameters<typeof saidOf>[0], said: RegExp]> = {
-  on: [{ spec: "on: [push]" }, /^spec\.on: not supported\. .*a WorkflowRun starts the Workflow/],
-  "on in quotes": [
-    { spec: '"on": {workflow_dispatch: {}}' },
-    /^spec\.on: not supported\. .*a WorkflowRun starts the Workflow/,
-  ],
-  name: [{ spec: "name: CI" }, /^spec\.name: not supported\. Use metadata\.name/],
-  "run-name": [{ spec: "run-name: x" }, /^spec\.run-name: not supported/],
+  on: [{ spec: "on: [push]" }, /^spec\.on\.push: .*create a WorkflowRun/],
   permissions: [{ spec: "permissions: {contents: read}" }, /^spec\.permissions: not supported\. .*no identity/],
-  concurrency: [{ spec: "concurrency: {group: a, cancel-in-progress: true}" }, /^spec\.concurrency: not supported/],
-  defaults: [{ spec: "defaults: {run: {shell: bash}}" }, /^spec\.defaults: not supported\. Write shell at each step/],
-  "name of a job": [{ job: "name: Build" }, /build\.name: not supported\. The id of the job is its name/],
   "permissions of a job": [{ job: "permissions: write-all" }, /build\.permissions: not supported/],
-  "needs as a text": [{ job: "needs: before" }, /build\.needs: must be a list, and is a text\. Write needs: \[JOB\]/],
   "labels of runners": [
     { job: "runs-on: [self-hosted, linux]" },
     /build\.runs-on: must be a text, and is a list\. Write the name of one Runtime/,
   ],
   "a group of runners": [{ job: "runs-on: {group: x}" }, /build\.runs-on\.group: there is no such field/],
   environment: [{ job: "environment: production" }, /build\.environment: not supported\. .*suspend/],
-  "concurrency of a job": [{ job: "concurrency: x" }, /build\.concurrency: not supported/],
-  "defaults of a job": [{ job: "defaults: {run: {working-directory: x}}" }, /build\.defaults: not supported/],
-  "timeout-minutes of a job": [
-    { job: "timeout-minutes: 5" },
-    /build\.timeout-minutes: not supported\. Use timeout, e\.g\. timeout: 5m/,
-  ],
-  container: [{ job: "container: {image: node}" }, /build\.container: not supported\. Make a Runtime with that image/],
-  services: [{ job: "services: {db: {image: postgres}}" }, /build\.services: not supported/],
   snapshot: [{ job: "snapshot: x" }, /build\.snapshot: not supported/],
-  "secrets: inherit": [{ job: "uses: other\nsecrets: inherit" }, /build\.secrets: not supported\. .*Secret/],
+  "secrets: inherit": [{ job: "uses: other\nsecrets: inherit" }, /build\.secrets: not supported\. .*all secrets/],
   "fail_fast in another spelling": [
     { job: "strategy: {fail_fast: true, matrix: {a: [1]}}" },
     /strategy\.fail_fast: there is no such field\. Did you mean fail-fast\?/,
   ],
   runsOn: [{ job: "runsOn: bash" }, /build\.runsOn: there is no such field/],
-  id: [{ step: "id: x" }, /steps\[0\]\.id: not supported\. Use name/],
-  "a name with spaces": [
-    { step: "name: Run tests" },
-    /steps\[0\]\.name: invalid value: "Run tests"\. Write letters, digits, - and _/,
-  ],
-  "working-directory": [
-    { step: "working-directory: x" },
-    /steps\[0\]\.working-directory: not supported\. .*`cd DIRECTORY`/,
-  ],
-  "timeout-minutes": [{ step: "timeout-minutes: 5" }, /steps\[0\]\.timeout-minutes: not supported\. Use timeout/],
   continue_on_error: [
     { step: "continue_on_error: true" },
     /continue_on_error: there is no such field\. Did you mean continue-on-error\?/,
@@ -107,4 +79,25 @@ test("what both have is accepted", async () => {
     step: "if: failure()\nshell: bash\ncontinue-on-error: true",
   });
   expect(found).toMatchObject({ code: 0, said: [] });
+});
+
+test.each([
+  { spec: '"on": {workflow_dispatch: {}}' },
+  { spec: "name: CI" },
+  { spec: "run-name: x" },
+  { spec: "concurrency: {group: a, cancel-in-progress: true}" },
+  { spec: "defaults: {run: {shell: bash}}" },
+  { job: "name: Build" },
+  { job: "needs: before" },
+  { job: "concurrency: x" },
+  { job: "defaults: {run: {working-directory: x}}" },
+  { job: "timeout-minutes: 5" },
+  { job: "container: {image: node}" },
+  { job: "services: {db: {image: postgres}}" },
+  { step: "id: x" },
+  { step: "name: Run tests" },
+  { step: "working-directory: x" },
+  { step: "timeout-minutes: 5" },
+])("%j is accepted", async (place) => {
+  expect(await saidOf(place)).toMatchObject({ code: 0, said: [] });
 });

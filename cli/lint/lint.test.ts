@@ -81,9 +81,9 @@ const cases: Record<string, { text: string; want: string }> = {
                                         ^
 `,
   },
-  "a job that is a list of names": {
+  "a job that needs itself": {
     text: joined(runtime, workflow.replace("runs-on: bash", "runs-on: bash\n      needs: build")),
-    want: `ci.yaml:14:7: Workflow ci: spec.jobs.build.needs: must be a list, and is a text. Write needs: [JOB].
+    want: `ci.yaml:14:7: Workflow ci: spec.jobs.build.needs[0]: job "build" needs itself. Take it out of the list.
           needs: build
           ^
 `,

@@ -5,6 +5,7 @@ import { type Given, withInputs } from "../inputs/set-inputs.ts";
 import { planOf } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
 import { readManifests } from "../manifests/read.ts";
+import { onThisMachine } from "../manifests/this-machine.ts";
 import type { View } from "../progress/view.ts";
 import { clusterLog, keptLines } from "./kept.ts";
 import { type RunOptions, runPlan } from "./run-plan.ts";
@@ -37,7 +38,10 @@ export async function execute(
     machines: { secrets: [...secrets.keys()] },
     warn: (line) => env.err.write(`${line}\n`),
   });
-  const plan = withInputs(planOf(withSecrets(manifests, secrets), options.workflows), options.set);
+  const plan = withInputs(
+    planOf(withSecrets(await onThisMachine(manifests, env.files), secrets), options.workflows),
+    options.set,
+  );
   const directory = await env.stateDirectories.make();
   const staying = options.keep ? () => {} : env.stateDirectories.removeOnAbruptExit(directory);
   const log = await env.openLogFile(clusterLog(directory), options.verbose);

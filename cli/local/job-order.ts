@@ -1,7 +1,7 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflows } from "#api/resources.ts";
-import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import { jobOrder } from "#workflows/plain/jobs.ts";
 import { member } from "../manifests/members.ts";
 import type { Plan } from "../manifests/plan.ts";
 import type { OrderOf } from "../progress/frame.ts";
@@ -18,8 +18,7 @@ export function jobOrders({ definitions }: Pick<Plan, "definitions">, workflowRu
     );
     // The API server has accepted both, so the form is known.
     const jobs = spec.jobs ?? (member(workflow?.object.spec, "jobs") as Record<string, JobSpec> | undefined);
-    const compiled = jobs === undefined ? undefined : compileWorkflow({ jobs });
-    if (compiled?.ok) orders.set(metadata.name, compiled.plan.order);
+    if (jobs !== undefined) orders.set(metadata.name, jobOrder(jobs));
   }
   return (name) => orders.get(name);
 }

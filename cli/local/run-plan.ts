@@ -14,6 +14,7 @@ import { PlainDisplay } from "../progress/plain.ts";
 import { isSuccess, type View } from "../progress/view.ts";
 import { type Watched, watchExecutions } from "../progress/watch.ts";
 import { summaryLines } from "../summary/summary.ts";
+import { answerGates } from "./gates.ts";
 import { jobOrders } from "./job-order.ts";
 import { startLocal } from "./start.ts";
 
@@ -90,7 +91,9 @@ async function inCluster(
   const watched = await watchExecutions(created, options.follow, deps);
   take = watched.take;
   for (const record of early) take(record);
-  const end = await waitForEnd(watched, options.timeoutMs, env);
+  const asking = new AbortController();
+  answerGates({ cluster, display, env, logger }, asking.signal);
+  const end = await waitForEnd(watched, options.timeoutMs, env).finally(() => asking.abort());
   if (end === "interrupted") display.note("Interrupted: ending everything; another Ctrl-C leaves at once");
   const unfinished = watched.unfinished();
   await watched.stop();

@@ -70,9 +70,9 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
     ] as string[],
   },
   "a field that is not supported, with what to write instead": {
-    documents: [runtime, workflow.replace("run: make", "run: make, timeout-minutes: 5")],
+    documents: [runtime, workflow.replace("runs-on: bash", "snapshot: x\n      runs-on: bash")],
     want: [
-      "f.yaml:15:35: Workflow ci: spec.jobs.build.steps[0].timeout-minutes: not supported. Use timeout, e.g. timeout: 5m.",
+      "f.yaml:13:7: Workflow ci: spec.jobs.build.snapshot: not supported. Build an image of your own and name it in the template of a Runtime.",
     ],
   },
   "what breaks a pattern, in words": {

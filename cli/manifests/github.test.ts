@@ -38,10 +38,13 @@ async function lint(name: string) {
 
 /** What is said of the workflows that do not run as they are, or not wholly. */
 const said: Record<string, readonly RegExp[]> = {
-  "deploy-to.yml": [/warning: .*secrets.TOKEN has no value here and is the empty text/],
-  "reusable-call.yml": [/deploy-to.yml.*warning: .*secrets.TOKEN has no value here and is the empty text/],
+  "deploy-to.yml": [/warning: .*secrets.TOKEN has no value here and is the empty text/, /environment: the approvals/],
+  "reusable-call.yml": [
+    /deploy-to.yml.*warning: .*secrets.TOKEN has no value here and is the empty text/,
+    /environment: the approvals/,
+  ],
   "docker-publish.yml": [/:9:.*the action docker:\/\/hadolint\/hadolint:latest runs in a container of its own/],
-  "nightly.yml": [/:14:.*warning: .*what a step starts with & ends with that step here, and on GitHub with the job/],
+  "php-composer.yml": [/warning: .*with.tools: .* no such input here/, /warning: .*with.coverage: /],
   "gate-job.yml": [/warning: .*there is no machine for windows-latest here: the job is skipped/],
   "go-vet-test.yml": [/warning: .*there is no machine for macos-latest here: these combinations are left out/],
 };

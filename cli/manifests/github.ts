@@ -1,15 +1,16 @@
 import { LineCounter, parseDocument } from "yaml";
 import type { KubeObject } from "#api/meta.ts";
-import { runtimes, workflows } from "#api/resources.ts";
-import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { workflows } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isBuiltIn } from "#workflows/github/actions.ts";
 import { type GithubFinding, isMap, type Map_, membersOf, type Surroundings } from "#workflows/github/model.ts";
 import { isGithubWorkflow, translateWorkflow } from "#workflows/github/workflow.ts";
+import { namedLike } from "#workflows/runtime-name.ts";
 import type { InputFiles, Repository } from "../environment.ts";
 import { locate } from "./locate.ts";
 import type { Manifest } from "./manifest.ts";
 import type { Problem } from "./problem.ts";
+import { isThisMachine, machineObjects, runnerHere } from "./this-machine.ts";
 
 /** Where the jobs are to run: on this machine, with secrets of these names, or on the Runtimes of a cluster that have the names of the labels. */
 export type Machines = { readonly secrets: readonly string[] } | "cluster";
@@ -58,7 +59,7 @@ export async function readGithub(
   if (!isGithubWorkflow(value)) return undefined;
   const repository = await files.repositoryOf(file);
   const around = surroundings(repository, machines);
-  const definitions = await definitionsOf(value, repository, around.github.server_url ?? "", files);
+  const definitions = await definitionsOf(value, repository, around, files);
   const translated = translateWorkflow(value, file, around, (uses) => definitions.get(uses));
   const at = (path: string) => positionOf(locate(document.contents, path));
   const problem = ({ path, message, advice }: GithubFinding): Problem => ({
@@ -138,7 +139,6 @@ function surroundings({ directory, sha = "", branch = "", origin = "" }: Reposit
     server_url: server,
     api_url: server === "https://github.com" ? "https://api.github.com" : `${server}/api/v3`,
     event_name: "push",
-    run_id: "1",
     run_number: "1",
     actor: "krt",
     triggering_actor: "krt",
@@ -150,57 +150,22 @@ function surroundings({ directory, sha = "", branch = "", origin = "" }: Reposit
   if (machines === "cluster") {
     // GitHub makes that one up for each run, and many actions ask for it without need.
     const hasSecret = (name: string) => name !== "GITHUB_TOKEN";
-    return { github, source: origin === "" ? directory : origin, runtimeOf: labelName, hasSecret };
+    return { github, isLocal: false, runner: { RUNNER_SOURCE: origin || directory }, runtimeOf: namedLike, hasSecret };
   }
-  const home = process.env.HOME;
-  const platform =
-    process.platform === "darwin" ? /^macos/ : process.platform === "win32" ? /^windows/ : /^(ubuntu|linux)/;
   return {
     github,
-    source: directory,
+    isLocal: true,
+    runner: runnerHere(directory),
     hasSecret: (name) => machines.secrets.includes(name),
-    ...(home !== undefined && { home, cache: `${home}/.cache/kruntimes/actions` }),
-    runtimeOf: (label) => (platform.test(label.toLowerCase()) || label === "self-hosted" ? "this-machine" : undefined),
+    runtimeOf: (label) => (isThisMachine(label) ? "this-machine" : undefined),
   };
-}
-
-/** `ubuntu-24.04` is the Runtime `ubuntu-24-04`. */
-const labelName = (label: string): string =>
-  label
-    .toLowerCase()
-    .replace(/[^a-z0-9]+/g, "-")
-    .replace(/^-|-$/g, "")
-    .slice(0, 63);
-
-/** A Runtime that is this machine, and the place of its artifacts. */
-function machineObjects(
-  name: string,
-  namespace: string,
-  manifest: (resource: ResourceType<KubeObject>, object: object) => Manifest,
-): Manifest[] {
-  const claim = `${name}-artifacts`;
-  const spec = {
-    replicas: 1,
-    capacity: { resources: { runs: 32 } },
-    server: { type: "Injected", interpreter: "bash" },
-    template: { spec: { containers: [{ name: "runtime", image: "docker.io/library/ubuntu:24.04" }] } },
-    artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: claim } },
-  };
-  const volume = { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "10Gi" } } };
-  return [
-    manifest(persistentVolumeClaims as ResourceType<KubeObject>, {
-      metadata: { name: claim, namespace },
-      spec: volume,
-    }),
-    manifest(runtimes as ResourceType<KubeObject>, { metadata: { name, namespace }, spec }),
-  ];
 }
 
 /** The definitions of the actions that are not built in: those beside the workflow, and those of other repositories. */
 async function definitionsOf(
   workflow: Map_,
   { directory }: Repository,
-  server: string,
+  { github, isLocal }: Surroundings,
   files: InputFiles,
 ): Promise<ReadonlyMap<string, Map_>> {
   const found = new Map<string, Map_>();
@@ -209,12 +174,14 @@ async function definitionsOf(
   for (let uses = open.pop(); uses !== undefined; uses = open.pop()) {
     if (seen.has(uses) || isBuiltIn(uses) || uses.startsWith("docker://")) continue;
     seen.add(uses);
-    const place = uses.startsWith("./") ? `${directory}/${uses.slice(2)}` : await files.actionSource(uses, server);
+    const place = uses.startsWith("./")
+      ? `${directory}/${uses.slice(2)}`
+      : await files.actionSource(uses, github.server_url ?? "");
     for (const name of place === undefined ? [] : ["action.yml", "action.yaml"]) {
       const text = await files.read(`${place}/${name}`).catch(() => undefined);
       const definition: unknown = text && parseDocument(new TextDecoder().decode(text), { version: "1.2" }).toJS();
       if (!isMap(definition)) continue;
-      found.set(uses, { ...definition, directory: place });
+      found.set(uses, { ...definition, place: isLocal ? place : uses });
       open.push(...usedIn(definition.runs));
       break;
     }

@@ -1,3 +1,5 @@
+import { isBuiltIn } from "#workflows/github/actions.ts";
+import { writtenRuntime } from "#workflows/runtime-name.ts";
 import { suggestion } from "../closest.ts";
 import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";
@@ -75,19 +77,16 @@ function ofJobs(spec: unknown): Reference[] {
   return entries(member(spec, "jobs")).flatMap(([id, job]) => {
     const steps = member(job, "steps");
     return [
-      { kind: "Runtime", name: fixed(member(job, "runs-on")), path: `spec.jobs[${id}].runs-on` },
+      { kind: "Runtime", name: writtenRuntime(job), path: `spec.jobs[${id}].runs-on` },
       { kind: "Workflow", name: member(job, "uses"), path: `spec.jobs[${id}].uses` },
       ...(Array.isArray(steps) ? steps : []).map((step: unknown, index) => ({
         kind: "Action",
-        name: member(step, "uses"),
+        name: isBuiltIn(String(member(step, "uses"))) ? undefined : member(step, "uses"),
         path: `spec.jobs[${id}].steps[${index}].uses`,
       })),
     ];
   });
 }
-
-/** Which Runtime an expression names shows only when the job runs. */
-const fixed = (name: unknown) => (typeof name === "string" && name.includes("${{") ? undefined : name);
 
 /** A variable that is optional does without. */
 function ofVariables(spec: unknown): Reference[] {

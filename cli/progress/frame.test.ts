@@ -55,8 +55,8 @@ test("no line reaches the last column", () => {
 
 test("a small terminal shows the end, and says what is missing", () => {
   expect(frame(view, { ...options, rows: 5 })).toEqual([
-    "… 5 more lines above",
-    "   └─ · b  Waiting",
+    "… 3 more lines above",
+    "└─ ● build  Running",
     "● hello  Running  2s",
     "build/a waits: WorkspaceNotBound: no Pod",
   ]);

@@ -23,15 +23,23 @@ export function frame(view: View, { now, color, columns, rows, orderOf }: FrameO
   // The last column is left free: some terminals wrap when it is written.
   const width = Math.max(1, columns - 1);
   const used = view.used && new Map([...view.used].map(([name, run]) => [name, withoutWaits(run)]));
+  const room = Math.max(1, rows - 1);
+  const height = Math.ceil(room / view.workflowRuns.length);
   const lines = [
     ...view.workflowRuns.flatMap((run) => {
       const order = orderOf(run.metadata.name);
-      return renderTree(withoutWaits(run), { now, color, width, used, ...(order === undefined ? {} : { order }) });
+      return renderTree(withoutWaits(run), {
+        now,
+        color,
+        width,
+        height,
+        used,
+        ...(order === undefined ? {} : { order }),
+      });
     }),
     ...view.runs.flatMap((run) => renderRun(run, { now, color, width })),
     ...view.waits.map((wait) => painted(cut(waitLine(wait), width), color)),
   ];
-  const room = Math.max(1, rows - 1);
   if (lines.length <= room) return lines;
   const hidden = lines.length - room + 1;
   // The end is where things happen.

@@ -1,6 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { type LogRecord, recordBytes } from "#api/log-record.ts";
 import { printable } from "#client/text.ts";
+import { inWords } from "#client/workflows/commands.ts";
 
 /** One line of output of a Run. */
 export interface LogLine {
@@ -11,7 +12,9 @@ export interface LogLine {
 
 /** The text of a record, without its line end. Bytes that are not UTF-8 are replaced. */
 export function recordText(record: LogRecord): string {
-  return record.encoding === undefined ? record.message : Buffer.from(recordBytes(record)).toString("utf8").trimEnd();
+  return record.encoding === undefined
+    ? inWords(record.message)
+    : Buffer.from(recordBytes(record)).toString("utf8").trimEnd();
 }
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: color sequences begin with one

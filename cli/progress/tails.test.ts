@@ -11,10 +11,11 @@ const say = (message: string, attempt = 1, stream: LogRecord["stream"] = "stderr
   message,
 });
 
-test("the last ten lines of stderr are kept", () => {
+test("the last ten lines of output are kept", () => {
   const tails = new Tails();
-  for (let i = 1; i <= 12; i++) tails.take(say(`line ${i}`));
-  tails.take(say("output", 1, "stdout"));
+  for (let i = 1; i <= 11; i++) tails.take(say(`line ${i}`));
+  tails.take(say("line 12", 1, "stdout"));
+  tails.take(say("a notice", 1, "system"));
   expect(tails.of("u")).toEqual(Array.from({ length: 10 }, (_, index) => `line ${index + 3}`));
   expect(tails.of("nobody")).toEqual([]);
 });

@@ -1,15 +1,15 @@
 import type { LogRecord } from "#api/log-record.ts";
-import { recordText } from "./log-line.ts";
+import { recordText, terminalText } from "./log-line.ts";
 
-/** Lines of stderr that are kept of each attempt, for the summary of what failed. */
+/** Lines that are kept of each attempt, for the summary of what failed. */
 export const tailLines = 10;
 
-/** The last lines that each Run wrote to stderr in its latest attempt. */
+/** The last lines that each Run printed in its latest attempt. */
 export class Tails {
   readonly #byRun = new Map<string, { attempt: number; lines: string[] }>();
 
   take(record: LogRecord): void {
-    if (record.stream !== "stderr") return;
+    if (record.stream === "system") return;
     let tail = this.#byRun.get(record.run);
     if (tail === undefined || tail.attempt < record.attempt) {
       tail = { attempt: record.attempt, lines: [] };
@@ -23,4 +23,13 @@ export class Tails {
   of(runUid: string): readonly string[] {
     return this.#byRun.get(runUid)?.lines ?? [];
   }
+}
+
+/** The last lines of a Run that failed, but for those that its message has already. */
+export function unquoted(tail: readonly string[], message: string): string[] {
+  const quoted = message.split("\n").map((line) => line.trim());
+  const isNew = (line: string) =>
+    line.trim() !== "" && !quoted.some((one) => one === line.trim() || one.endsWith(`: ${line.trim()}`));
+  const lines = tail.filter(isNew).map((line) => `    ${terminalText(line, false)}`);
+  return lines.length === 0 ? [] : ["  last lines:", ...lines];
 }

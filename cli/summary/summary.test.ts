@@ -29,7 +29,7 @@ const failures: Record<string, { run: Run; stderr: string[]; want: string[] }> =
     stderr: ["still\u0007 waiting"],
     want: [
       "a failed: Timeout: The attempt ran longer than its timeout. Raise the timeout or make the program faster.",
-      "  last lines on stderr:",
+      "  last lines:",
       "    still\\u0007 waiting",
     ],
   },

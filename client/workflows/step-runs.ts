@@ -148,3 +148,10 @@ const stepOf = ({ metadata }: Run): string => metadata.labels?.[labels.step] ?? 
 /** What was never started had no Run. */
 const hasRun = ({ phase, startTime }: NonNullable<JobStatus["attempts"]>[number]): boolean =>
   phase !== "Skipped" && startTime !== undefined;
+
+/** The messages of the steps that have failed, by the names of their Runs. */
+export function failedSteps(runs: readonly WorkflowRun[]): ReadonlyMap<string | undefined, string | undefined> {
+  const steps = runs.flatMap(({ status }) => Object.values(status?.jobs ?? {})).flatMap((job) => job.steps ?? []);
+  const failed = steps.flatMap((step) => step.steps ?? [step]).filter(({ phase }) => phase === "Failed");
+  return new Map(failed.map(({ runName, message }) => [runName, message]));
+}

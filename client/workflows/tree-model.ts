@@ -11,7 +11,7 @@ import type {
 import type { Condition } from "#api/meta.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { cut } from "../text.ts";
+import { cut, printable } from "../text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "./used-runs.ts";
 
 /** One line as people see it: a WorkflowRun, a job, a step or a Run of its own, with what belongs to it. */
@@ -42,7 +42,11 @@ export function treeOf(run: WorkflowRun, now: number, order?: readonly string[],
     name: run.metadata.name,
     phase: status?.phase ?? "Pending",
     durationMs: durationOf(status ?? {}, now),
-    remarks: [...attemptOf(status ?? {}), ...(status?.progress === undefined ? [] : [`${status.progress} jobs`])],
+    remarks: [
+      ...attemptOf(status ?? {}),
+      ...(status?.progress === undefined ? [] : [`${status.progress} jobs`]),
+      ...(status?.displayName === undefined ? [] : [printable(status.displayName)]),
+    ],
     message: whyOf(status ?? {}, status?.phase ?? "Pending") ?? whyOf(lackOf(run) ?? {}, ""),
     outputs: sorted(status?.outputs),
     artifacts: [],
@@ -139,9 +143,12 @@ function stepNode(step: StepStatus, now: number): TreeNode {
   };
 }
 
-/** What a run that goes on lacks, as its conditions tell: a place for the files of a job. Its phase and those of its jobs stay silent. */
-export function lackOf({ status }: WorkflowRun): Condition | undefined {
+/** What a run that goes on lacks: its turn, or a place for the files of a job. Its phase and those of its jobs stay silent. */
+export function lackOf({ status }: WorkflowRun): Pick<Condition, "reason" | "message"> | undefined {
   if (status === undefined || hasEnded(status.phase)) return undefined;
+  const { job, message } = status.concurrency?.find(({ phase }) => phase === "Pending") ?? {};
+  if (message !== undefined)
+    return { reason: "WaitsForGroup", message: job === undefined ? message : `job ${job}: ${message}` };
   return status.conditions?.find((one) => one.type === "WorkspaceReady" && one.status === "False");
 }
 

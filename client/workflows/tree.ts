@@ -3,6 +3,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { cut, type Paint, paint, printable, size } from "../text.ts";
+import { condensed, saidOnce } from "./tree-brevity.ts";
 import { runNode, type TreeNode, treeOf } from "./tree-model.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
@@ -13,6 +14,8 @@ export interface TreeOptions {
   readonly color?: boolean;
   /** Columns of the terminal; longer lines are cut. Without it nothing is cut. */
   readonly width?: number;
+  /** Lines that there is room for. A longer tree shows what has failed or is at work, and counts the rest. */
+  readonly height?: number;
   /** Order of the jobs; default the order in which they started. */
   readonly order?: readonly string[];
   /** The runs that jobs are, by name: unfolded where they are known. */
@@ -38,7 +41,13 @@ const signs: Readonly<Record<TreeNode["phase"], readonly [sign: string, color: P
 
 /** The WorkflowRun as a tree of jobs and steps: phases, durations, reasons, outputs and artifacts, one line each. */
 export function renderTree(run: WorkflowRun, options: TreeOptions): string[] {
-  return renderNode(treeOf(run, options.now, options.order, options.used), "", "", options);
+  const { height = Number.POSITIVE_INFINITY } = options;
+  const tree = saidOnce(treeOf(run, options.now, options.order, options.used));
+  let lines = renderNode(tree, "", "", options);
+  for (let most = height; lines.length > height && most > 0; most = Math.floor(most * 0.7)) {
+    lines = renderNode(condensed(tree, most), "", "", options);
+  }
+  return lines;
 }
 
 /** A Run that belongs to no workflow, in the same form. */

@@ -5,6 +5,7 @@ import { controllerRevisions } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { buildGraph } from "#workflows/graph.ts";
+import { plainJobs } from "#workflows/plain/jobs.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";
 import type { PlannedJob } from "../protocol.ts";
 
@@ -14,7 +15,8 @@ import type { PlannedJob } from "../protocol.ts";
  */
 export async function plannedJobs(client: Client, namespace: string, name: string): Promise<PlannedJob[]> {
   const run = await client.of(workflowRuns).get({ namespace, name });
-  const jobs = run.spec.jobs ?? (await frozenJobs(client, run)) ?? (await jobsOfToday(client, run)) ?? {};
+  const written = run.spec.jobs ?? (await frozenJobs(client, run)) ?? (await jobsOfToday(client, run)) ?? {};
+  const jobs = plainJobs({ jobs: written });
   const { order, needs } = buildGraph(jobs, "spec.jobs").graph;
   return order.map((id) => ({
     id,

@@ -4,6 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { compileInputs, inputValues } from "#workflows/inputs.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
 import type { CallerOf } from "./server.ts";
 
 /** Starts Workflows, with inputs as people typed them. */
@@ -13,7 +14,7 @@ export function addStartRoutes(app: FastifyInstance, callerOf: CallerOf): void {
     const { namespace, name } = request.params;
     const { inputs = {} } = (request.body ?? {}) as { inputs?: Readonly<Record<string, unknown>> };
     const { spec } = await client.of(workflows).get({ namespace, name });
-    const compiled = compileInputs(spec.inputs, "spec.inputs");
+    const compiled = compileInputs(plainTriggers(spec).inputs, "spec.inputs");
     const read = inputValues(compiled.inputs, inputs, `Workflow ${name}`, "inputs");
     if (!read.ok) {
       throw new StatusError(failure(422, "Invalid", read.errors.map(formatFieldError).join("\n")));

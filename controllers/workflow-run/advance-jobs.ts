@@ -1,4 +1,4 @@
-import type { JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { ConcurrencyStatus, JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { Work } from "#api/work.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { isBad } from "#machines/derive.ts";
@@ -16,19 +16,21 @@ import type { JobPlan, StrategyPlan, WorkflowPlan } from "#workflows/plan.ts";
 import { type Instance, memberOf, runValues } from "#workflows/values.ts";
 import { advanceSteps } from "./advance-steps.ts";
 import { Budget } from "./budget.ts";
+import { hasTurn, type Places, whySuperseded } from "./concurrency/places.ts";
 import { newInstance } from "./instances.ts";
 import { headOf, inputsOf, type JobContext } from "./job-context.ts";
 import { observeCall } from "./observe-call.ts";
 import { observeJob } from "./observe-job.ts";
 import { observeMatrix } from "./observe-matrix.ts";
-import { type Ending, endingOf } from "./observe-needs.ts";
+import { type Ending, endingOf, observeNeeds } from "./observe-needs.ts";
 import type { Seen } from "./seen.ts";
 import type { PlacedEffect } from "./steps/chain.ts";
 
 export type EffectOfJob = (JobEffect | JobWorkflowEffect | PlacedEffect) & { readonly job: string };
 
 /** One pass over the jobs of a run. */
-interface Pass {
+export interface Pass {
+  readonly places: Places;
   readonly seen: Seen;
   readonly plan: WorkflowPlan;
   readonly ending: Ending | undefined;
@@ -48,24 +50,17 @@ interface Pass {
  * needs, so that whatever became possible happens in this pass.
  */
 export function* advanceJobs(
-  seen: Seen,
-  plan: WorkflowPlan,
+  over: Pick<Pass, "seen" | "plan" | "places" | "ending" | "now" | "add">,
   status: WorkflowRunStatus,
-  ending: Ending | undefined,
-  now: number,
-  add: (effect: EffectOfJob) => void,
 ): Work<Record<string, JobStatus>> {
   const before = status.jobs ?? {};
+  const { seen, plan } = over;
   const pass: Pass = {
-    seen,
-    plan,
-    ending,
+    ...over,
     // One that ends does not wait: shutdown beats suspension, also that of a run above.
     isSuspended: status.phase !== "Stopping" && (status.phase === "Suspended" || seen.heldBy !== undefined),
-    now,
     jobs: { ...before },
     budget: new Budget(seen.run.status),
-    add,
     running: Object.values(before).filter(isAtWork).length,
     limit: seen.run.spec.parallelism ?? Number.POSITIVE_INFINITY,
   };
@@ -101,12 +96,23 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
   const { id } = job;
   const old = memberOf(pass.jobs, id) ?? newJob();
   if (hasEnded(old.phase)) return false;
+  const place = pass.places.of(id);
   const context: JobContext = {
     ...contextOf(pass, job),
+    ...(place !== undefined && { place }),
     ...(of.instance !== undefined && { instance: of.instance }),
   };
-  const ending = endingOf(pass.ending, context, old) ?? of.ending;
+  const ending = endingOf(pass.ending, context, old) ?? of.ending ?? supersededAt(place, old);
   const hasPlace = !pass.isSuspended && pass.running < pass.limit && of.isFull !== true;
+  if (
+    job.concurrency !== undefined &&
+    old.phase === "Waiting" &&
+    !hasTurn(place) &&
+    observeNeeds(context, ending) === "ready"
+  ) {
+    if (hasPlace) pass.places.join(id, job.concurrency, headOf(context), pass.now);
+    return false;
+  }
   const next =
     job.work.kind === "steps"
       ? advanceJob(pass, context, old, ending, hasPlace)
@@ -115,6 +121,12 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
   pass.running += Number(isAtWork(next)) - Number(isAtWork(old));
   pass.jobs[id] = next;
   return true;
+}
+
+/** A job that waits for a place, or for its next attempt, is ended once it is at work: before that it would count as skipped. */
+function supersededAt(place: ConcurrencyStatus | undefined, job: JobStatus): Ending | undefined {
+  const message = whySuperseded(place);
+  return message !== undefined && isAtWork(job) ? { reason: "Superseded", message } : undefined;
 }
 
 const contextOf = ({ seen, plan, jobs, ending, isSuspended, now }: Pass, job: JobPlan): JobContext => ({
@@ -220,7 +232,10 @@ function* advanceInstances(pass: Pass, job: JobPlan, strategy: StrategyPlan, tot
   const { maxParallel = total, failFast } = strategy;
   let isMoved = false;
   const before = instancesIn(pass.jobs, job.id, total);
-  let running = before.filter(([, status]) => isAtWork(status)).length;
+  // One that waits in its concurrency group counts, or instances would take each other's place there.
+  const counts = (id: string, status: JobStatus) =>
+    Number(isAtWork(status) || (pass.places.of(id) !== undefined && !hasEnded(status.phase)));
+  let running = before.filter((instance) => counts(...instance)).length;
   let failed = failFast ? before.find(([, status]) => isFailure(pass, status))?.[0] : undefined;
   for (let index = 0; index < total; index++) {
     const key = instanceKey(job.id, index);
@@ -229,10 +244,10 @@ function* advanceInstances(pass: Pass, job: JobPlan, strategy: StrategyPlan, tot
     const ending = failed === undefined ? undefined : endedBy(failed);
     const instance = { job: job.id, index, total, values: { ...(old.matrix as object | undefined) } };
     yield;
-    if (!advanceOne(pass, { ...job, id: key }, { instance, ending, isFull: running >= maxParallel })) continue;
-    isMoved = true;
+    running -= counts(key, old);
+    if (advanceOne(pass, { ...job, id: key }, { instance, ending, isFull: running >= maxParallel })) isMoved = true;
     const next = pass.jobs[key] ?? old;
-    running += Number(isAtWork(next)) - Number(isAtWork(old));
+    running += counts(key, next);
     if (failFast && isFailure(pass, next)) failed ??= key;
   }
   return isMoved;

@@ -1,3 +1,4 @@
+import { jsonEqual } from "#api/json.ts";
 import type { AppliedAction, JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { clip } from "#api/text.ts";
 import { finish, type Work } from "#api/work.ts";
@@ -11,11 +12,14 @@ import {
   workflowRunMachine,
   workflowRunStatus,
 } from "#machines/workflow-run.ts";
+import { runValues } from "#workflows/values.ts";
 import { drain } from "./actions/drain.ts";
-import { advanceJobs, type EffectOfJob } from "./advance-jobs.ts";
+import { advanceJobs, type EffectOfJob, type Pass } from "./advance-jobs.ts";
 import { Budget, shortMessage } from "./budget.ts";
+import { hasTurn, Places, whySuperseded } from "./concurrency/places.ts";
+import { inputsOf } from "./job-context.ts";
 import type { Ending } from "./observe-needs.ts";
-import { observeRun } from "./observe-run.ts";
+import { observeRun, withOutputs } from "./observe-run.ts";
 import type { Seen } from "./seen.ts";
 import { observeSpec } from "./spec-fields.ts";
 
@@ -61,6 +65,7 @@ export function* advancing(seen: Seen, now: number): Work<Advanced> {
     runUids: new Set(
       [...seen.runs.values()].flatMap((found) => (found.kind === "ours" ? [found.object.metadata.uid ?? ""] : [])),
     ),
+    withOutputs: (event, status) => withOutputs(event, seen, status),
     room: (bytes) => budget.take(bytes),
     now,
   });
@@ -73,8 +78,8 @@ export function* advancing(seen: Seen, now: number): Work<Advanced> {
       const status = workflowRunStatus(snapshot);
       const goes = status.phase === "Running" || status.phase === "Suspended" || status.phase === "Stopping";
       if (plan !== undefined && goes) {
-        const jobs = yield* advanceJobs(seen, plan, status, endingOf(status), now, add);
-        if (jobs !== status.jobs) return { type: "JOBS", jobs };
+        const moved = yield* advanceMembers({ seen, plan, now, add }, status);
+        if (moved !== undefined) return moved;
       }
       return observeRun(seen, status, now);
     },
@@ -90,6 +95,27 @@ export function* advancing(seen: Seen, now: number): Work<Advanced> {
   const due = [...effects.values()].filter((effect) => isDue(effect, status));
   due.sort((a, b) => order.indexOf(a.type) - order.indexOf(b.type));
   return { status, changed: recorded !== before, effects: due, answers, applied };
+}
+
+/** Moves the jobs, as far as the concurrency group of the run lets them. */
+function* advanceMembers(
+  over: Pick<Pass, "seen" | "plan" | "now" | "add">,
+  status: WorkflowRunStatus,
+): Work<WorkflowRunEvent | undefined> {
+  const { seen, plan, now } = over;
+  const isStopping = status.phase === "Stopping";
+  const superseded = whySuperseded(status.concurrency?.find(({ job }) => job === undefined));
+  if (superseded !== undefined && !isStopping) return { type: "STOP", message: superseded, now };
+  const places = new Places(status, seen.turns);
+  if (plan.concurrency !== undefined && !isStopping)
+    places.join(undefined, plan.concurrency, { ...runValues(seen.run, inputsOf(seen)) }, now);
+  const mayWork = plan.concurrency === undefined || hasTurn(places.of());
+  const ending = endingOf(status, mayWork);
+  const jobs = mayWork || isStopping ? yield* advanceJobs({ ...over, places, ending }, status) : (status.jobs ?? {});
+  const concurrency = places.left(jobs);
+  return jobs === status.jobs && jsonEqual(concurrency, status.concurrency ?? [])
+    ? undefined
+    : { type: "JOBS", jobs, concurrency };
 }
 
 /** Whether the status at the end of the pass still asks for a child that was ordered on the way there. */
@@ -132,12 +158,12 @@ export function stepOf(
   return steps?.find(({ name }) => name === step);
 }
 
-function endingOf({ phase, reason, message }: WorkflowRunStatus): Ending | undefined {
+function endingOf({ phase, reason, message }: WorkflowRunStatus, mayWork: boolean): Ending | undefined {
   if (phase !== "Stopping") return undefined;
   return {
     reason: cancelReasons.find((each) => each === reason) ?? "TimedOut",
     // The whole text stands in the status of the run; each of its jobs repeats the beginning.
     message: clip(message ?? "the run has to end", 2 * shortMessage),
-    ...(reason === "Stopped" && { cleansUp: true }),
+    ...(reason === "Stopped" && mayWork && { cleansUp: true }),
   };
 }

@@ -1,4 +1,5 @@
 import type { StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { clip } from "#api/text.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { type JobPlan, stepsOf } from "#workflows/plan.ts";
 import { stepKind } from "#workflows/steps/kinds.ts";
@@ -45,6 +46,13 @@ export class Budget {
     if (bytes > this.#left) return false;
     this.#left -= bytes;
     return true;
+  }
+
+  /** A message whole where there is room for it, else its beginning. */
+  fit(message: string): string {
+    const whole = clip(message);
+    const more = bytesOf(whole) - shortMessage;
+    return more <= 0 || this.take(more) ? whole : clip(whole, shortMessage);
   }
 
   /** Takes the room of outputs, if it is there. */

@@ -61,6 +61,7 @@ export function buildRun(
     language: found && runtimeLanguage(found.spec),
     values: values.values,
     env: { ...inherited.env, ...env.env },
+    ownAbove: parent?.env.keys(),
     artifactInputs: isFirstToRun(place, step) ? (artifacts.inputs.get((parent ?? step).name) ?? []) : [],
   });
 }

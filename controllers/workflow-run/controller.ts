@@ -18,6 +18,7 @@ import { isChildOf } from "#workflows/child-meta.ts";
 import { createActionDesk } from "./actions/desk.ts";
 import { advancing, type Effect } from "./advance.ts";
 import { namedChildren, namedRuns, namedWorkspaces } from "./children.ts";
+import { createGroups } from "./concurrency/groups.ts";
 import { deadlines } from "./deadlines.ts";
 import { createEffects, effectsAtOnce } from "./effects.ts";
 import { familyOf, ownerOf, waitsForResume } from "./family.ts";
@@ -64,6 +65,7 @@ export function createWorkflowRunController(
   const desk = createActionDesk(deps, informers);
   const memories = new Map<string, Memory>();
   const family = familyOf(informers);
+  const turnsOf = createGroups(informers, (run) => controller.enqueue(keyOf(run)));
   const effects = createEffects(deps, informers, {
     workspaceTtlSeconds: settings.workspaceTtlSeconds,
     freeze: sources.freeze,
@@ -204,6 +206,7 @@ export function createWorkflowRunController(
       waitingBelow: () => [...family.below(run)].filter(waitsForResume).map(({ metadata }) => metadata.name),
       children: await find(run, ownChildren, namedChildren(run), informers.workflowRuns, workflowRunClient),
       runtimeOf: (name) => informers.runtimes.get(`${run.metadata.namespace}/${name}`),
+      turns: turnsOf(run),
       refused: memory.refused,
       sightings: memory.sightings,
     };

@@ -1,5 +1,5 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import type { ConcurrencyStatus, JobStatus } from "#api/kinds/workflow-run.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
 import { type EnvResult, evaluateEnv } from "#workflows/env.ts";
 import type { ContextValues, Evaluated } from "#workflows/expressions/evaluate.ts";
@@ -18,6 +18,8 @@ export interface JobContext {
   /** Of an instance of a matrix: the plan of its job, under the id of the instance. */
   readonly job: JobPlan;
   readonly instance?: Instance;
+  /** In its concurrency group. */
+  readonly place?: ConcurrencyStatus;
   /** All jobs as this pass has left them so far; producers come before consumers. */
   readonly jobs: Jobs;
   readonly values: RunValues;
@@ -56,7 +58,7 @@ export function runtimeNameOf(context: JobContext): Evaluated {
   const { work } = context.job;
   if (work.kind !== "steps") return { ok: false, message: "it has no steps" };
   if (work.runsOn.expressions.length === 0) return { ok: true, value: work.runsOn.text };
-  return runtimeName(work.runsOn, headOf(context));
+  return runtimeName(work.runsOn, headOf(context), work.isImage);
 }
 
 /** The variables of the workflow and of the job. */

@@ -110,7 +110,9 @@ function observeChild(
     const refusal = seen.refused.get(name);
     if (job.phase === "Stopping") return { type: "CHILD_MISSING", now };
     if (ending !== undefined) return { type: "CANCEL", ...ending, now };
-    return refusal === undefined ? { type: "CHILD_MISSING", now } : { type: "CHILD_REFUSED", message: refusal, now };
+    return refusal === undefined
+      ? { type: "CHILD_MISSING", now }
+      : { type: "CHILD_REFUSED", message: budget.fit(refusal), now };
   }
   return (
     observeEnd(context, job, found.object, ending, budget) ??

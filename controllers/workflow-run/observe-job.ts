@@ -225,7 +225,7 @@ function observeWorkspace(
       const refusal = seen.refused.get(name);
       return refusal === undefined
         ? { type: "WORKSPACE_MISSING" }
-        : { type: "WORKSPACE_REFUSED", message: refusal, now };
+        : { type: "WORKSPACE_REFUSED", message: budget.fit(refusal), now };
     }
     default:
       return { type: "REPLACE_WORKSPACE", message: gone, now };

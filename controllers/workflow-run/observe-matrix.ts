@@ -98,7 +98,7 @@ function firstFailed(
 ): readonly [string, JobStatus] | undefined {
   const when = (job: JobStatus) => parseTime(job.completionTime) ?? Number.POSITIVE_INFINITY;
   return instances
-    .filter(([, status]) => status.phase === "Failed" && isBad(status))
+    .filter(([, status]) => (status.phase === "Failed" || status.reason === "Superseded") && isBad(status))
     .toSorted(([, a], [, b]) => when(a) - when(b))[0];
 }
 

@@ -3,6 +3,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import type { JobCancelReason, JobSkipReason } from "#machines/job-status.ts";
 import type { CannotStartReason } from "#machines/step-status.ts";
 import { memberOf } from "#workflows/values.ts";
+import { whySuperseded } from "./concurrency/places.ts";
 import { asks, notMet, progressOfNeeds, unsuccessful } from "./conditions.ts";
 import { headOf, type JobContext } from "./job-context.ts";
 
@@ -40,6 +41,15 @@ export type Unready =
 export function observeNeeds(context: JobContext, ending: Ending | undefined): "wait" | "ready" | Unready {
   const { job, jobs, now } = context;
   if (ending !== undefined) return { type: "SKIP", ...ending, now };
+  const superseded = whySuperseded(context.place);
+  if (superseded !== undefined) {
+    return {
+      type: "CANNOT_START",
+      reason: context.place?.group ? "Superseded" : "ExpressionFailed",
+      message: superseded,
+      now,
+    };
+  }
   // Also where one of them has failed already: jobs behind this one, which clean up perhaps, would begin while the others still work.
   const isReady = job.needs.every((id) => {
     const phase = memberOf(jobs, id)?.phase;

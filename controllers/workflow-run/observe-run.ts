@@ -4,6 +4,7 @@ import { labels } from "#api/labels.ts";
 import { parseTime } from "#api/time.ts";
 import { cleansUp, workflowRunEvent } from "#machines/derive.ts";
 import type { WorkflowRunEvent } from "#machines/workflow-run.ts";
+import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
 import { jobValues, memberOf, runValues } from "#workflows/values.ts";
@@ -11,6 +12,27 @@ import type { Seen } from "./seen.ts";
 
 /** What is due for a WorkflowRun whose jobs are as `status` says. */
 export function observeRun(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
+  const event = observePhase(seen, status, now);
+  return event && withOutputs(event, seen, status);
+}
+
+/** An event by which a run may end without success, with those outputs of the run that have a value. */
+export function withOutputs(
+  event: WorkflowRunEvent,
+  { run, source }: Seen,
+  { jobs }: Pick<WorkflowRunStatus, "jobs">,
+): WorkflowRunEvent {
+  const { type } = event;
+  const mayEnd = type === "JOB_FAILED" || type === "JOBS_ENDED" || type === "TERMINATE" || type === "TIME_OUT";
+  if (!mayEnd || jobs === undefined || source.kind !== "plan" || !source.compiled.ok) return event;
+  const { outputs, order } = source.compiled.plan;
+  return {
+    ...event,
+    outputs: knownOutputs(outputs, { ...runValues(run, source.inputs), jobs: jobValues(order, jobs) }),
+  };
+}
+
+function observePhase(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
   switch (status.phase) {
     case "Pending":
       // Before it has begun there is nothing to clean up.
@@ -35,13 +57,9 @@ export function observeRun(seen: Seen, status: WorkflowRunStatus, now: number): 
 
 function observeSum({ run, source }: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
   const event = workflowRunEvent(status, now);
-  if (event === undefined || source.kind !== "plan" || !source.compiled.ok) return event;
+  if (event?.type !== "JOBS_SUCCEEDED" || source.kind !== "plan" || !source.compiled.ok) return event;
   const { plan } = source.compiled;
   const values = { ...runValues(run, source.inputs), jobs: jobValues(plan.order, status.jobs) };
-  if (event.type === "JOB_FAILED" || event.type === "JOBS_ENDED") {
-    return { ...event, outputs: knownOutputs(plan.outputs, values) };
-  }
-  if (event.type !== "JOBS_SUCCEEDED") return event;
   const result = evaluateOutputs(plan.outputs, values);
   if (result.ok) return { ...event, outputs: result.outputs };
   return { type: "OUTPUTS_FAILED", reason: result.reason, message: result.message, now };
@@ -65,7 +83,7 @@ function observeHaste(seen: Seen, status: WorkflowRunStatus, now: number): Workf
   return event?.type === "TERMINATE" || (event?.type === "TIME_OUT" && cleansUp(status)) ? event : undefined;
 }
 
-function observePending({ source }: Seen, now: number): WorkflowRunEvent | undefined {
+function observePending({ run, source }: Seen, now: number): WorkflowRunEvent | undefined {
   switch (source.kind) {
     case "missing":
       return { type: "INVALID", reason: "WorkflowNotFound", message: `there is no Workflow ${source.workflow}`, now };
@@ -79,8 +97,17 @@ function observePending({ source }: Seen, now: number): WorkflowRunEvent | undef
       const { compiled, snapshotRef } = source;
       if (!compiled.ok)
         return { type: "INVALID", reason: "InvalidWorkflow", message: formatErrors(compiled.errors), now };
-      const jobs = compiled.plan.order;
-      return { type: "START", jobs, ...(snapshotRef === undefined ? {} : { snapshotRef }), now };
+      const { order: jobs, runName } = compiled.plan;
+      const name = runName && evaluateTemplate(runName, { ...runValues(run, source.inputs) });
+      if (name?.ok === false)
+        return { type: "INVALID", reason: "InvalidWorkflow", message: `run-name: ${name.message}`, now };
+      return {
+        type: "START",
+        jobs,
+        ...(name && { displayName: name.value }),
+        ...(snapshotRef === undefined ? {} : { snapshotRef }),
+        now,
+      };
     }
     case "unavailable":
     case "over":

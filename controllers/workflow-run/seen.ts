@@ -5,6 +5,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { InputValue } from "#workflows/inputs.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
 import type { Inbox } from "./actions/desk.ts";
+import type { Turns } from "./concurrency/groups.ts";
 
 /** An object under a name that we need: ours, somebody else's, or nobody's (confirmed by a live read). */
 export type Found<T> =
@@ -47,6 +48,8 @@ export interface Seen {
   readonly parent?: WorkflowRun;
   /** Name of the run above that is suspended: nothing begins here either, until that is resumed. */
   readonly heldBy?: string;
+  /** What is due for its places in concurrency groups. */
+  readonly turns?: Turns;
   /** Names of the runs below that a Resume of their own would move. */
   waitingBelow(): readonly string[];
   /** WorkflowRuns of jobs that use Workflows by name, as for Runs. */

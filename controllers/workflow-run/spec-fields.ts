@@ -1,6 +1,7 @@
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { step } from "#machines/lib/settle.ts";
 import { type WorkflowRunEvent, type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run.ts";
+import { withOutputs } from "./observe-run.ts";
 import type { Seen } from "./seen.ts";
 
 const severity = { Stop: 1, Terminate: 2 } as const;
@@ -11,7 +12,7 @@ const severity = { Stop: 1, Terminate: 2 } as const;
  */
 export function observeSpec(seen: Seen, snapshot: WorkflowRunSnapshot, now: number): WorkflowRunSnapshot {
   return specEvents(seen, snapshot, now).reduce(
-    (current, event) => step(workflowRunMachine, current, event).snapshot,
+    (current, event) => step(workflowRunMachine, current, withOutputs(event, seen, current.context.status)).snapshot,
     snapshot,
   );
 }

@@ -32,7 +32,7 @@ export function templateStatus(
   if (conditions === old && object.status?.observedGeneration === observedGeneration) return undefined;
   const size =
     "jobs" in object.spec ? { jobs: Object.keys(object.spec.jobs).length } : { steps: object.spec.steps.length };
-  return { observedGeneration, ...size, conditions: [...conditions] };
+  return { ...object.status, observedGeneration, ...size, conditions: [...conditions] };
 }
 
 /**

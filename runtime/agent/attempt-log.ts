@@ -1,4 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
+import type { RunLayout } from "#files/layout.ts";
 import type { ExecutionId } from "#runtime/executor-client.ts";
 import { secretPatterns } from "#runtime/logs/masker.ts";
 import { RunLog, type RunLogOptions } from "#runtime/logs/run-log.ts";
@@ -50,4 +51,15 @@ export class AttemptLog {
     }
     return log;
   }
+
+  /** Ends the log of a program; that of a step with its summary. */
+  async end(run: Run, { summary }: RunLayout): Promise<void> {
+    const { files } = this.#deps;
+    await this.#log?.end(
+      jobOf(run) ? await files.readFile(summary, maxSummaryBytes).catch(() => undefined) : undefined,
+    );
+  }
 }
+
+/** Of a longer one the beginning is shown. */
+const maxSummaryBytes = 64 * 1024;

@@ -211,7 +211,7 @@ export class AttemptRunner {
       case "start":
         this.#answer((signal) => {
           const prepared = this.#prepared ?? {};
-          const request = executeRequest(deps, this.#run, this.#attempt, this.#bootId, this.#layout, prepared);
+          const request = executeRequest(deps, this.#run, this.#place, prepared);
           return isService(this.#run) ? this.#serve(request) : start(deps, request, signal);
         });
         return;
@@ -375,9 +375,7 @@ export class AttemptRunner {
       );
       this.#log.keepSecret(variables.secrets);
       const { deps } = this.#context;
-      const answer = await this.#serve(
-        executeRequest(deps, this.#run, this.#attempt, this.#bootId, this.#layout, { variables }),
-      );
+      const answer = await this.#serve(executeRequest(deps, this.#run, this.#place, { variables }));
       if (answer.type === "FENCED") return this.#send(answer);
       this.observe(this.#run);
     }
@@ -399,11 +397,10 @@ export class AttemptRunner {
       try {
         const log = await this.#log.openFor(this.#run, this.id);
         const end = await follow(deps, this.id, log, life);
-        // Whoever starts a server in one step and misses it in the next finds the reason here.
         if ("exit" in end && end.exit.cause === "exited" && end.exit.leftoverProcesses > 0) {
           await log.system(`${end.exit.message}: what a program starts in the background ends with it`);
         }
-        await log.end();
+        await this.#log.end(this.#run, this.#layout);
         if ("exit" in end && end.exit.cause === "executor-stopped" && !this.#context.isLeaving()) {
           // The kubelet ends this container also when it evicts the Pod, and tells the agent last.
           await nextExecutor(deps, this.#bootId, life);
@@ -452,6 +449,10 @@ export class AttemptRunner {
 
   get id(): ExecutionId {
     return { runUid: this.runUid, attempt: Math.max(1, this.#attempt) };
+  }
+
+  get #place() {
+    return { attempt: this.#attempt, bootId: this.#bootId, layout: this.#layout };
   }
 
   get #name(): string {

@@ -1,4 +1,5 @@
 import { constants } from "node:os";
+import { posix } from "node:path";
 import type { Run } from "#api/kinds/run.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { parseTime } from "#api/time.ts";
@@ -30,10 +31,8 @@ const isUnavailable = (error: unknown) => error instanceof ExecutorUnavailableEr
 export function executeRequest(
   deps: AgentDeps,
   run: Run,
-  attempt: number,
-  bootId: string,
-  layout: RunLayout,
-  { script, variables }: Pick<Prepared, "script" | "variables">,
+  { attempt, bootId, layout }: { readonly attempt: number; readonly bootId: string; readonly layout: RunLayout },
+  { script, variables, step }: Omit<Prepared, "event">,
 ): ExecuteRequest {
   const backgroundOwner = jobOf(run);
   return {
@@ -41,10 +40,11 @@ export function executeRequest(
     runUid: run.metadata.uid ?? "",
     attempt,
     bootId,
-    workingDir: layout.workingDirectory,
+    workingDir: posix.resolve(layout.workingDirectory, run.spec.mode?.task?.workingDir ?? ""),
     ...(script === undefined ? {} : { script }),
     args: run.spec.mode?.task?.args ?? [],
     env: variables?.env ?? {},
+    ...step,
     platformEnv: {
       KRUNTIME_OUTPUTS: layout.outputs,
       KRUNTIME_ARTIFACTS_DIR: layout.artifacts,
@@ -52,6 +52,7 @@ export function executeRequest(
       KRUNTIME_NAMESPACE: deps.self.namespace,
       HOME: layout.home,
       TMPDIR: layout.tmp,
+      ...step?.platformEnv,
     },
   };
 }

@@ -14,8 +14,10 @@ import { gitCredentials } from "#runtime/source/credentials.ts";
 import { SourceFailedError } from "#runtime/source/port.ts";
 import { fetchGitSource, writeInlineSource } from "#runtime/source/prepare.ts";
 import type { AgentDeps, Pools } from "./deps.ts";
+import { jobOf } from "./jobs.ts";
 import { patiently } from "./patience.ts";
 import { isTransientApiError } from "./run-status-writer.ts";
+import { StepFileError, type StepVariables, stepVariables } from "./step-variables.ts";
 import type { Workspaces } from "./workspaces.ts";
 
 /** The paths of the current attempt of a Run. */
@@ -35,6 +37,8 @@ export interface Prepared {
   /** Absolute path of the script; none when the arguments are the command. */
   readonly script?: string;
   readonly variables?: ProgramEnvironment;
+  /** Of a step, in their place. */
+  readonly step?: StepVariables;
 }
 
 /** Reads what the Run refers to, makes the directories of the attempt, and puts its source in place. */
@@ -56,7 +60,13 @@ export async function prepare(
     if (run.spec.mode?.function !== undefined) await deps.files.makeDirectory(layout.inputs);
     signal.throwIfAborted();
     const script = await placeSource(deps, pools, lookup, run, layout, signal);
-    return { event: { type: "PREPARED" }, variables, ...(script === undefined ? {} : { script }) };
+    const step = jobOf(run) === undefined ? undefined : await stepVariables(deps.files, run, layout, variables.env);
+    return {
+      event: { type: "PREPARED" },
+      variables,
+      ...(step && { step }),
+      ...(script === undefined ? {} : { script }),
+    };
   } catch (error) {
     signal.throwIfAborted();
     const message = error instanceof Error ? error.message : String(error);
@@ -67,6 +77,7 @@ export async function prepare(
     });
     if (error instanceof MissingReferenceError) return failed("SecretNotAvailable");
     if (error instanceof WorkspaceLostError) return failed("WorkspaceLost");
+    if (error instanceof StepFileError) return failed("StartFailed");
     if (error instanceof SourceFailedError) return failed("SourceFailed");
     return failed("StartFailed", `the directories of the Run cannot be made: ${message}`);
   }

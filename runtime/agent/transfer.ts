@@ -2,7 +2,6 @@ import { formatDuration } from "#api/duration.ts";
 import { hash8 } from "#api/hash.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { deadlineOf, silenceMs } from "#api/runs.ts";
-import { parseTime } from "#api/time.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { FilesError } from "#files/port.ts";
 import { readOutputsFile } from "#files/runs.ts";
@@ -91,6 +90,8 @@ async function countArtifacts(deps: AgentDeps, layout: RunLayout): Promise<numbe
 
 /** How long after its time limit a Run may go on storing artifacts, milliseconds: its end is written before the controller takes it away. */
 const afterLimitMs = silenceMs - 10_000;
+/** An agent that was restarted after that still tries for so long. */
+const leastMs = 5000;
 
 /** When storing artifacts is given up, milliseconds since the epoch; never without a time limit. */
 function uploadDeadline(run: Run, now: number): number {

@@ -25,6 +25,7 @@ export function checkRequest(request: ExecuteRequest): void {
       "is the whole command when there is no script, so its first item must be a program; set script or args",
     );
   }
+  checkText("path_prefix", request.pathPrefix ?? "");
   checkVariables("env", request.env);
   checkVariables("platform_env", request.platformEnv ?? {});
 }

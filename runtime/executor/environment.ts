@@ -20,6 +20,9 @@ export function environmentOf(
   return {
     ...containerEnv,
     ...request.env,
+    ...(request.pathPrefix && {
+      PATH: `${request.pathPrefix}:${request.env.PATH ?? containerEnv.PATH ?? "/usr/bin:/bin"}`,
+    }),
     ...request.platformEnv,
     [runUidName]: request.runUid,
     [attemptName]: String(request.attempt),

@@ -107,8 +107,12 @@ export class RunLog {
     await this.#emit(pieces.map((piece) => this.#record("system", piece, now)));
   }
 
-  /** Sends what is left, and a mark that this was all: who learns later that the Run has ended finds it all. */
-  async end(): Promise<void> {
+  /**
+   * Sends what is left, and a mark that this was all: who learns later that the Run has ended finds it all.
+   *
+   * @param summary last words of the program, which are masked like its output
+   */
+  async end(summary: Uint8Array = nothing): Promise<void> {
     this.#cancelFlush?.();
     await this.#flushed;
     for (const stream of ["stdout", "stderr"] as const) {
@@ -117,6 +121,11 @@ export class RunLog {
       const rest = Buffer.concat([held, masker.end()]);
       if (stream === "stderr") this.#tail.push(rest);
       await this.#send(stream, [...splitter.push(rest), ...splitter.end()], this.#options.clock.now());
+    }
+    if (summary.length > 0 && !this.#isWithheld) {
+      // What the masker holds back may be a secret that was cut off.
+      const lines = Buffer.from(this.#streams.stdout.masker.push(summary)).toString().split("\n");
+      await this.system(`summary:\n${lines.filter((line) => line.trim() !== "").join("\n")}`);
     }
     const notice = this.#limiter.end();
     if (notice !== undefined) await this.system(notice);

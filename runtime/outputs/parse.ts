@@ -29,6 +29,7 @@ export type ParsedOutputs =
       readonly message: string;
     };
 
+type Limits = Readonly<Record<"keys" | "valueBytes" | "totalBytes", number>>;
 type Shorten = (text: string) => string;
 type Refusal = ParsedOutputs & { readonly ok: false };
 
@@ -37,10 +38,14 @@ type Refusal = ParsedOutputs & { readonly ok: false };
  *
  * @param mask for what messages quote; what is cut off later could not be recognised any more
  */
-export function parseOutputs(file: Uint8Array, mask: (text: string) => string = (text) => text): ParsedOutputs {
+export function parseOutputs(
+  file: Uint8Array,
+  mask: (text: string) => string = (text) => text,
+  limits: Limits = outputLimits,
+): ParsedOutputs {
   const shorten = (text: string) => shortened(mask(text));
-  if (file.length > outputLimits.totalBytes) {
-    return tooLarge(lineAt(file, outputLimits.totalBytes), `the file exceeds ${outputLimits.totalBytes} bytes`);
+  if (file.length > limits.totalBytes) {
+    return tooLarge(lineAt(file, limits.totalBytes), `the file exceeds ${limits.totalBytes} bytes`);
   }
   const lines = decodeLines(file);
   if (!Array.isArray(lines)) return lines;
@@ -70,11 +75,11 @@ export function parseOutputs(file: Uint8Array, mask: (text: string) => string = 
     } else {
       value = line.slice(equals + 1);
     }
-    const refusal = checkKey(number, key, shorten) ?? checkValue(number, key, value);
+    const refusal = checkKey(number, key, shorten) ?? checkValue(number, key, value, limits);
     if (refusal !== undefined) return refusal;
     outputs.set(key, value);
-    if (outputs.size > outputLimits.keys) {
-      return tooLarge(number, `"${shorten(key)}" is one key more than the ${outputLimits.keys} that are allowed`);
+    if (outputs.size > limits.keys) {
+      return tooLarge(number, `"${shorten(key)}" is one key more than the ${limits.keys} that are allowed`);
     }
   }
   return { ok: true, outputs: Object.fromEntries(outputs) };
@@ -95,10 +100,10 @@ function checkKey(line: number, key: string, shorten: Shorten): Refusal | undefi
   return tooLarge(line, `the key "${shorten(key)}" has ${bytes} bytes, over the limit of ${outputLimits.keyBytes}`);
 }
 
-function checkValue(line: number, key: string, value: string): Refusal | undefined {
+function checkValue(line: number, key: string, value: string, limits: Limits): Refusal | undefined {
   const bytes = Buffer.byteLength(value);
-  if (bytes <= outputLimits.valueBytes) return undefined;
-  return tooLarge(line, `the value of "${key}" has ${bytes} bytes, over the limit of ${outputLimits.valueBytes}`);
+  if (bytes <= limits.valueBytes) return undefined;
+  return tooLarge(line, `the value of "${key}" has ${bytes} bytes, over the limit of ${limits.valueBytes}`);
 }
 
 /** The lines of the file, without their newlines; or the first line that is not UTF-8. */

@@ -46,6 +46,7 @@ export function requestToWire(request: ExecuteRequest): Wire.ExecuteRequest {
     operation: request.operation ?? "",
     input: request.input ?? false,
     terminal: request.terminal,
+    pathPrefix: request.pathPrefix ?? "",
     backgroundOwner: request.backgroundOwner ?? "",
   };
 }

@@ -27,7 +27,9 @@ if (scene !== "restarted") {
   const modest = run("modest", `until [ -e ${scene} ]; do sleep 0.2; done`);
   await run(
     "greedy",
-    scene === "too-late" ? `${outrun} ${take("600M")}` : `while :; do ${take("4M")} & sleep 0.1; done`,
+    scene === "too-late"
+      ? `${outrun} ${take("600M")}`
+      : `${`${take("15M")} & `.repeat(10)} while sleep 0.5; do ${take("4M")} & done`,
   );
   writeFileSync(`/tmp/${scene}`, "");
   await modest;

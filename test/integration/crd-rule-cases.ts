@@ -221,14 +221,9 @@ const workflowCases: Record<string, RuleCase> = {
     jobs({ steps: [step({ run: "true" })], uses: "w" }),
     by("spec.jobs.build", /exactly one of steps and uses/),
   ),
-  "two steps of one name": workflow(
-    jobs({ steps: [step({ run: "true" }), step({ run: "false" })] }),
-    by(`${steps}[1]`, /Duplicate value/),
-  ),
-  "a step without name": workflow(jobs({ steps: [{ run: "true" }] }), by(`${steps}[0].name`, /Required value/)),
-  "a step with a name that is no id": workflow(
-    jobs({ steps: [step({ run: "true" }, "9 lives")] }),
-    by(`${steps}[0].name`, /should match/),
+  "a step with an id that is none": workflow(
+    jobs({ steps: [{ run: "true", id: "9 lives" }] }),
+    by(`${steps}[0].id`, /should match/),
   ),
   "a step that does nothing": workflow(
     jobs({ steps: [step({})] }),

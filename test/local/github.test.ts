@@ -1,7 +1,8 @@
 import { execFileSync } from "node:child_process";
-import { cp, mkdir, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { freePort } from "#test/support/free-port.ts";
 import { krt, workDirectory } from "../integration/support/krt.ts";
 
 const fixtures = new URL("../../workflows/github/fixtures/", import.meta.url);
@@ -21,9 +22,12 @@ const programs = [
   "ruby",
   "bundle",
   "sudo",
+  "pg_isready",
 ];
 const program =
   '#!/bin/sh\ncase "$*" in *version*) echo "$(basename "$0") 1.2.3";; esac\necho "called: $(basename "$0") $*"\n';
+
+const codecov = ".cache/kruntimes/actions-source/codecov/codecov-action/v4";
 
 const files: Record<string, string> = {
   ...Object.fromEntries(programs.map((name) => [`tools/${name}`, program])),
@@ -37,6 +41,12 @@ const files: Record<string, string> = {
   "project/docs/requirements.txt": "",
   "project/docs/_build/index.html": "<p>\n",
   "project/build/keep": "",
+  "project/server": "#!/bin/sh\nwhile echo alive; do sleep 0.1; done\n",
+  "tools/service-postgres": `#!${process.execPath}\nrequire("net").createServer((one) => one.destroy()).listen(process.env.SERVICE_PORT, "127.0.0.1");`,
+  // Where the source of an action is kept once it is fetched.
+  [`${codecov}/action.yml`]: "inputs: {files: {}}\nruns: {using: node20, main: index.js}\n",
+  [`${codecov}/index.js`]:
+    'console.log("called: codecov", process.env.INPUT_FILES, process.env.INPUT_FAIL_CI_IF_ERROR);',
   "project/runtest": program,
   "project/vendor/bin/phpunit": program,
   "project/.github/actions/prepare/action.yml": `inputs: {tool: {required: true}, level: {default: "1"}}
@@ -49,12 +59,6 @@ runs:
 `,
 };
 
-/**
- * One asks for a container, one for a database, one for an action of another repository, one for a server that outlives its step, and one is
- * called by others.
- */
-const left = ["docker-publish.yml", "service-postgres.yml", "composite-setup.yml", "nightly.yml", "deploy-to.yml"];
-
 let directory = "";
 
 beforeAll(async () => {
@@ -65,6 +69,9 @@ beforeAll(async () => {
   }
   const workflows = join(directory, "project/.github/workflows");
   await cp(fixtures, workflows, { recursive: true });
+  // The machine may have a database of its own.
+  const database = join(workflows, "service-postgres.yml");
+  await writeFile(database, (await readFile(database, "utf8")).replaceAll("5432", `${await freePort()}`));
   const git = (...args: string[]) =>
     execFileSync("git", ["-c", "user.name=A", "-c", "user.email=a@example.com", ...args], {
       cwd: join(directory, "project"),
@@ -78,10 +85,14 @@ afterAll(() => rm(directory, { recursive: true, force: true }));
 
 const all = ["python-tox", "node-matrix", "go-vet-test", "rust-cross", "monorepo-changes", "docs-site", "release-tag"];
 const more = ["cmake-compilers", "make-sanitizers", "java-maven", "ruby-bundler", "php-composer", "shell-lint"];
-const last = ["reusable-call", "gate-job"];
+/** With deploy-to, which the first one calls, these are nineteen. */
+const last = ["reusable-call", "gate-job", "nightly", "service-postgres", "composite-setup"];
 
 /** What GitHub would call, too: lists are several words, quotes in a value count, and what a step wrote to $GITHUB_ENV holds. */
 const calls: readonly (readonly [workflow: string, call: string])[] = [
+  ["nightly", "make soak LEVEL=info"],
+  ["composite-setup", "make unit FLAGS=-O1"],
+  ["composite-setup", "codecov coverage.xml false"],
   ["go-vet-test", "go test --ldflags=-checklinkname=0 -tags sonic ./..."],
   ["rust-cross", "cargo build --verbose --workspace --target armv7-unknown-linux-gnueabi"],
   ["rust-cross", "cargo test --verbose --workspace"],
@@ -91,7 +102,6 @@ const calls: readonly (readonly [workflow: string, call: string])[] = [
 ];
 
 test.each([[all], [more], [last]])("workflows of GitHub run as they are: %s", async (names) => {
-  expect(names.filter((name) => left.includes(`${name}.yml`))).toEqual([]);
   const paths = names.map((name) => `.github/workflows/${name}.yml`);
   const tools = join(directory, "tools");
   const { code, out } = await krt(["local", "run", "--follow", "--timeout", "6m", ...paths], {
@@ -150,4 +160,55 @@ test("a value that looks like a place for a variable of the runner stays text", 
   const { code, out, err } = await runOwn(job, ["--set", `title=${title}`]);
   expect(out, err).toContain(` | ${title}\n`);
   expect(code).toBe(0);
+});
+
+test("the twentieth is refused in one sentence", async () => {
+  const { code, err } = await krt(["local", "run", ".github/workflows/docker-publish.yml"], {
+    cwd: join(directory, "project"),
+  });
+  expect([code, err.split("\n")[0]]).toEqual([
+    2,
+    expect.stringMatching(/:\d+:\d+: .*hadolint.* runs in a container of its own/),
+  ]);
+});
+
+test("a step in Python has the directory, the variables and the files of the runner", async () => {
+  const job = `
+    steps:
+      - run: mkdir below; echo WORD=handed >> $GITHUB_ENV
+      - shell: python
+        working-directory: below
+        run: import os; print(os.getcwd()[-5:], "\${{ env.WORD }}", os.environ["RUNNER_TEMP"] == "\${{ runner.temp }}")
+      - run: echo "::error file=a.c,line=3::50%25 wrong"
+`;
+  const { out, err } = await runOwn(job, []);
+  expect(out, err).toMatch(/\| below handed True\n.*\| a.c:3: error: 50% wrong\n/s);
+});
+
+test("a Workflow of ours has the built-in actions, on this machine and with its working tree", async () => {
+  const cache = "{uses: actions/cache@v4, with: {key: own, path: ~/kept}}";
+  const text = `apiVersion: kruntimes.io/v1alpha1
+kind: Workflow
+metadata: {name: own}
+spec:
+  jobs:
+    make:
+      runs-on: ubuntu-24.04
+      steps:
+        - uses: actions/checkout@v4
+        - ${cache}
+        - run: mkdir ~/kept; cp README.md ~/kept; touch scripts/.hidden
+        - {uses: actions/upload-artifact@v4, with: {name: some, path: "scripts\\n!**/b.sh"}}
+    take:
+      container: node:24
+      needs: make
+      steps:
+        - ${cache}
+        - {uses: actions/download-artifact@v4, with: {name: some}}
+        - run: echo $(ls -A) $(ls ~/kept)
+`;
+  const cwd = join(directory, "project");
+  await writeFile(join(cwd, "own.yaml"), text);
+  const { out, err } = await krt(["local", "run", "--follow", "own.yaml"], { cwd, env: { HOME: directory } });
+  expect(out, err).toContain(" | a.sh README.md\n");
 });

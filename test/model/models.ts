@@ -2,9 +2,10 @@ import type { TSchema } from "@sinclair/typebox";
 import { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import { RunStatus } from "#api/kinds/run.ts";
 import { WorkflowActionStatus } from "#api/kinds/workflow-action.ts";
-import { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { ConcurrencyStatus, JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { type Lifecycle, lifecycles } from "#machines/index.ts";
 import { attemptOracle } from "./oracles/attempt.ts";
+import { concurrencyOracle } from "./oracles/concurrency.ts";
 import type { Oracle } from "./oracles/oracle.ts";
 import { persistentWorkspaceOracle } from "./oracles/persistent-workspace.ts";
 import { runOracle } from "./oracles/run.ts";
@@ -14,6 +15,7 @@ import { jobOracle, stepOracle, workflowRunOracle } from "./oracles/workflow.ts"
 import { workflowActionOracle } from "./oracles/workflow-action.ts";
 import { jobMatrixOracle, jobWorkflowOracle, stepActionOracle } from "./oracles/workflow-groups.ts";
 import { attemptWalk } from "./samples/attempt.ts";
+import { concurrencyWalk } from "./samples/concurrency.ts";
 import { jobWalk } from "./samples/job.ts";
 import { jobMatrixWalk } from "./samples/job-matrix.ts";
 import { jobWorkflowWalk } from "./samples/job-workflow.ts";
@@ -77,6 +79,20 @@ const models: Readonly<Record<string, Model>> = {
       simplePaths: 261,
       arrangedPaths: 229,
       arrangedRefusals: 1,
+    },
+  },
+  concurrency: {
+    walk: concurrencyWalk,
+    oracle: concurrencyOracle,
+    schema: ConcurrencyStatus,
+    minimums: {
+      states: 4,
+      transitions: 4,
+      refusals: 1,
+      coveringPaths: 4,
+      simplePaths: 2,
+      arrangedPaths: 2,
+      arrangedRefusals: 0,
     },
   },
   session: {

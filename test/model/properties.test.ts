@@ -60,7 +60,8 @@ describe.each(modelled)("$name", (each) => {
     const phases = fc.constantFrom(...Object.keys(each.machine.states));
     const status = fc.record({ name: fc.constant("step"), phase: phases, observedGeneration: fc.nat() });
     fc.assert(
-      fc.property(status, (stored) => {
+      fc.property(status, (fields) => {
+        const stored = { ...toStatus(each.initial()), ...fields };
         expect(toStatus(restore(stored))).toEqual(stored);
       }),
     );

@@ -61,8 +61,9 @@ const sorted = (rights: Iterable<string>) => [...new Set(rights)].sort();
 
 test("the webhook may do what its code asks for, and nothing else", async () => {
   const { asked, deps } = arrange();
-  const { inSlices: _, mayUse, ...reads } = liveLookups(() => deps.client, clock);
+  const { inSlices: _, mayUse, mayStart, ...reads } = liveLookups(() => deps.client, clock);
   for (const read of Object.values(reads)) expect(await read(namespace, "a")).toBeUndefined();
+  await mayStart({ username: "ann", groups: [] }, namespace).catch(() => {});
   await mayUse({ username: "ann", groups: [] }, namespace, "a").catch(() => {}); // the answer is none
   await warn(deps, asked);
   expect(sorted(asked)).toEqual(sorted(chartRights("rbac/webhook.yaml")));

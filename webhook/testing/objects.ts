@@ -75,6 +75,7 @@ export const lookups = (given: Partial<Lookups>): Lookups => ({
   recentWorkspace: given.workspace ?? never("a workspace"),
   recentWorkflowRun: given.workflowRun ?? never("a WorkflowRun"),
   inSlices: async (work) => finish(work),
+  mayStart: never("a review"),
   mayUse: never("a review"),
   ...given,
 });

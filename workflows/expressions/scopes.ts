@@ -35,6 +35,7 @@ export function workflowScopes(inputs: readonly string[], jobs: readonly NeededJ
   const known = { inputs: inputsContext(inputs), run: runContext };
   return {
     env: scope("the env of a workflow", known),
+    head: scope("run-name and concurrency of a workflow", known),
     outputs: scope("the outputs of a workflow", { ...known, jobs: jobsContext(jobs) }),
   };
 }

@@ -4,6 +4,8 @@
 export interface Scripted {
   readonly run: string;
   readonly env?: Readonly<Record<string, string>>;
+  /** It needs the artifacts that its inputs name. */
+  readonly downloads?: true;
   /** Runs at the end of the job, as the `post` of an action. */
   readonly after?: { readonly run: string; readonly env?: Readonly<Record<string, string>>; readonly if: string };
 }
@@ -13,10 +15,11 @@ export type With = Readonly<Record<string, string>>;
 
 const checkout = String.raw`
 cd "$GITHUB_WORKSPACE"; mkdir -p "$TO"; cd "$TO"
-if [ -n "$REPOSITORY" ] && [ "$REPOSITORY" != "${"$"}{GITHUB_REPOSITORY-}" ]; then from=$GITHUB_SERVER_URL/$REPOSITORY; else from=$SOURCE; fi
+if [ -n "$REPOSITORY" ] && [ "$REPOSITORY" != "${"$"}{GITHUB_REPOSITORY-}" ]; then from=${"$"}{GITHUB_SERVER_URL:-https://github.com}/$REPOSITORY; else from=$RUNNER_SOURCE; fi
+[ -n "$from" ] || { echo "there is nothing to check out: write with.repository, or set RUNNER_SOURCE to an address that git reads" >&2; exit 1; }
 git init -q 2>/dev/null
 git config --global --add safe.directory "*"
-if [ "$from" != "$SOURCE" ] || [ -n "$REF" ]; then
+if [ "$from" != "$RUNNER_SOURCE" ] || [ -n "$REF" ]; then
   git fetch -q --tags "$from" "${"$"}{REF:-HEAD}"
   git checkout -q -f --detach FETCH_HEAD
 elif [ ! -d "$from" ]; then
@@ -34,16 +37,17 @@ elif git -C "$from" rev-parse -q --verify HEAD > /dev/null 2>&1; then
 else
   (cd "$from" && tar -cf - --exclude=./.git .) | tar -xf -
 fi
+case $SUBMODULES in true) git submodule update -q --init;; recursive) git submodule update -q --init --recursive;; esac
 echo "ref=$(git symbolic-ref -q --short HEAD || true)" >> "$GITHUB_OUTPUT"
 echo "commit=$(git rev-parse -q --verify HEAD || true)" >> "$GITHUB_OUTPUT"
 `;
 
 const upload = String.raw`
 cd "$GITHUB_WORKSPACE"; shopt -s globstar nullglob; [ "$HIDDEN" != true ] || shopt -s dotglob
-list=() roots=()
+list=() except=()
 while IFS= read -r pattern; do
   pattern=${"$"}{pattern#"${"$"}{pattern%%[![:space:]]*}"}; pattern=${"$"}{pattern%"${"$"}{pattern##*[![:space:]]}"}
-  case $pattern in "") continue;; "!"*) continue;; "~"/*) pattern=$HOME/${"$"}{pattern#"~"/};; esac
+  case $pattern in "") continue;; "!"*) except+=("${"$"}{pattern#!}"); continue;; "~"/*) pattern=$HOME/${"$"}{pattern#"~"/};; esac
   IFS=""; found=($pattern); unset IFS
   for one in "${"$"}{found[@]}"; do [ ! -e "$one" ] || list+=("$one"); done
 done <<< "$FILES"
@@ -53,15 +57,15 @@ if [ ${"$"}{#list[@]} -eq 0 ]; then
   exit 0
 fi
 to=$KRUNTIME_ARTIFACTS_DIR/$NAME; mkdir -p "$to"
-if [ ${"$"}{#list[@]} -eq 1 ] && [ -d "$list" ]; then cp -a "$list"/. "$to"
-elif [ ${"$"}{#list[@]} -eq 1 ]; then cp -a "$list" "$to"
+if [ ${"$"}{#list[@]} -eq 1 ] && [ -d "$list" ]; then root=${"$"}{list%/}/
 else
   # The common directory of all paths is left out, as the action does.
   root=$(printf "%s\n" "${"$"}{list[@]}" | sed -e 's,/*$,,' -e 's,[^/]*$,,' | sort | sed -n '1p;$p' | awk 'NR==1{a=$0} {b=$0} END{while (a != "" && index(b, a) != 1) {sub(/[^\/]*\/$/, "", a)} print a}')
-  for one in "${"$"}{list[@]}"; do
-    relative=${"$"}{one#"$root"}; mkdir -p "$to/$(dirname "$relative")"; cp -a "$one" "$to/$(dirname "$relative")/"
-  done
 fi
+find -L "${"$"}{list[@]}" -type f -print0 | while IFS= read -r -d "" file; do
+  for one in "${"$"}{except[@]}"; do one=${"$"}{one//\*\*\//*}; [[ $file != $one && $file != ${"$"}{one%/}/* ]] || continue 2; done
+  file=${"$"}{file#"$root"}; [[ $HIDDEN != true && /$file == */.[!./]* ]] || printf "%s\0" "$file"
+done | tar -C "${"$"}{root:-.}" --null -chf - --hard-dereference -T - | tar -C "$to" -xf -
 echo "Artifact $NAME: $(find "$to" -type f | wc -l) files"
 `;
 
@@ -77,33 +81,37 @@ echo "download-path=$PWD/$TO" >> "$GITHUB_OUTPUT"
 
 const restore = `
 cd "$GITHUB_WORKSPACE"; hit=""
-[ -n "$CACHE" ] || { echo "There is no place for caches here: nothing is restored"; exit 0; }
-mkdir -p "$CACHE"; name() { printf "%s" "$1" | sed 's,[^A-Za-z0-9._-],_,g' | cut -c1-200; }
-if [ -f "$CACHE/$(name "$KEY").tar" ]; then hit=$CACHE/$(name "$KEY").tar; echo "cache-hit=true" >> "$GITHUB_OUTPUT"
+[ -n "$RUNNER_CACHE" ] || { echo "::warning::nothing is restored: the Runtime has no RUNNER_CACHE"; [ "$MUST" != true ]; exit; }
+mkdir -p "$RUNNER_CACHE"; name() { printf "%s" "$1" | sed 's,[^A-Za-z0-9._-],_,g' | cut -c1-200; }
+if [ -f "$RUNNER_CACHE/$(name "$KEY").tar" ]; then hit=$RUNNER_CACHE/$(name "$KEY").tar; echo "cache-hit=true" >> "$GITHUB_OUTPUT"
 else
   echo "cache-hit=false" >> "$GITHUB_OUTPUT"
   while IFS= read -r key; do
     [ -n "$key" ] && [ -z "$hit" ] || continue
-    hit=$(ls -t "$CACHE/$(name "$key")"*.tar 2> /dev/null | head -n 1 || true)
+    hit=$(ls -t "$RUNNER_CACHE/$(name "$key")"*.tar 2> /dev/null | head -n 1 || true)
   done <<< "$RESTORE"
 fi
-if [ -n "$hit" ]; then tar -xPf "$hit"; touch "$hit"; echo "Cache restored from $(basename "$hit" .tar)"; else echo "Cache not found for $KEY"; fi
-printf "%s" "$KEY" > "$GH/cache-$ID"
+if [ -n "$hit" ]; then tar -xPf "$hit" --transform "s,^~/,$HOME/,"; touch "$hit"; echo "Cache restored from $(basename "$hit" .tar)"; else echo "Cache not found for $KEY"; fi
+[ -n "$hit" ] || [ "$MUST" != true ]
+printf "%s" "$KEY" > "$HOME/.cache-key-$ID"
 `;
 
 const save = `
-cd "$GITHUB_WORKSPACE"; [ -n "$CACHE" ] && [ -f "$GH/cache-$ID" ] || exit 0
-key=$(cat "$GH/cache-$ID"); file=$CACHE/$(printf "%s" "$key" | sed 's,[^A-Za-z0-9._-],_,g' | cut -c1-200).tar
+cd "$GITHUB_WORKSPACE"; [ -n "$RUNNER_CACHE" ] && [ -f "$HOME/.cache-key-$ID" ] || exit 0
+mkdir -p "$RUNNER_CACHE"; key=$(cat "$HOME/.cache-key-$ID"); file=$RUNNER_CACHE/$(printf "%s" "$key" | sed 's,[^A-Za-z0-9._-],_,g' | cut -c1-200).tar
 [ ! -f "$file" ] || { echo "Cache $key is there already"; exit 0; }
 paths=(); shopt -s nullglob globstar
 while IFS= read -r path; do
-  case $path in "") continue;; "~"*) path=$HOME${"$"}{path#"~"};; esac
+  case $path in "" | "!"*) continue;; "~"*) path=$HOME${"$"}{path#"~"};; esac
   IFS=""; for one in $path; do [ ! -e "$one" ] || paths+=("$one"); done; unset IFS
 done <<< "$FILES"
 [ ${"$"}{#paths[@]} -gt 0 ] || { echo "There is nothing to keep for $key"; exit 0; }
-tar -cPf "$file.$$" "${"$"}{paths[@]}" && mv "$file.$$" "$file" && echo "Cache saved: $key"
+# Every job has another HOME.
+tar -cPf "$file.$KRUNTIME_RUN_UID" --transform "s,^$HOME/,~/," "${"$"}{paths[@]}" && mv "$file.$KRUNTIME_RUN_UID" "$file" && echo "Cache saved: $key"
 # The oldest go when all together are too large: 10 GiB, as on GitHub.
-while [ "$(du -sk "$CACHE" | cut -f 1)" -gt 10485760 ]; do rm -f "$(ls -t "$CACHE"/*.tar | tail -n 1)"; done
+for oldest in $(ls -tr "$RUNNER_CACHE" | grep '[.]tar$'); do
+  [ "$(du -sm "$RUNNER_CACHE" | cut -f 1)" -gt "${"$"}{RUNNER_CACHE_MIB:-10240}" ] || break; rm -f "$RUNNER_CACHE/$oldest"
+done
 `;
 
 const tool = String.raw`
@@ -113,12 +121,12 @@ wanted=$(printf "%s" "$VERSION" | head -n 1 | grep -Eo '[0-9]+(\.[0-9]+)*' | hea
 version() { "$1" $VERSION_FLAG 2>&1 | grep -Eo '[0-9]+(\.[0-9]+)+' | head -n 1; }
 fits() { case "$(version "$1")." in "$wanted".*) return 0;; *) return 1;; esac; }
 found=""
-for one in "$PROGRAM" "$PROGRAM$wanted" "$HOME_OF_USER"/.nvm/versions/node/v"$wanted"*/bin/"$PROGRAM" "$HOME_OF_USER"/.pyenv/versions/"$wanted"*/bin/"$PROGRAM" /opt/hostedtoolcache/*/"$wanted"*/x64/bin/"$PROGRAM" /usr/local/go"$wanted"*/bin/"$PROGRAM"; do
+for one in "$PROGRAM" "$PROGRAM$wanted" "$RUNNER_USER_HOME"/.nvm/versions/node/v"$wanted"*/bin/"$PROGRAM" "$RUNNER_USER_HOME"/.pyenv/versions/"$wanted"*/bin/"$PROGRAM" /opt/hostedtoolcache/*/"$wanted"*/x64/bin/"$PROGRAM" /usr/local/go"$wanted"*/bin/"$PROGRAM"; do
   command -v "$one" > /dev/null 2>&1 || continue
   if [ -z "$wanted" ] || fits "$one"; then found=$(command -v "$one"); break; fi
 done
 if [ -n "$found" ]; then
-  bin=$RUNNER_TOOL_CACHE/$PROGRAM-$wanted; mkdir -p "$bin"
+  bin=$HOME/.github/tools/$PROGRAM-$wanted; mkdir -p "$bin"
   # One that is called by its version is reached by its plain name too.
   if [ "$PROGRAM" = python3 ] && "$found" -m venv --without-pip --system-site-packages "$bin" 2> /dev/null; then
     # pip may install there, whatever the machine says of its own packages; that of the machine does it, which saves a minute.
@@ -151,14 +159,19 @@ const program =
 
 const cached = (given: With, id: string): Pick<Scripted, "run"> & { env: Record<string, string> } => ({
   run: restore,
-  env: { KEY: given.key ?? "", RESTORE: given["restore-keys"] ?? "", ID: id },
+  env: { KEY: given.key ?? "", RESTORE: given["restore-keys"] ?? "", MUST: given["fail-on-cache-miss"] ?? "", ID: id },
 });
 
 /** The actions that are built in, without their version. @param id of the step */
-export const builtIn: Readonly<Record<string, (given: With, id: string) => Scripted>> = {
+const builtIn: Readonly<Record<string, (given: With, id: string) => Scripted>> = {
   "actions/checkout": (given) => ({
     run: checkout,
-    env: { TO: given.path ?? ".", REF: given.ref ?? "", REPOSITORY: given.repository ?? "" },
+    env: {
+      TO: given.path ?? ".",
+      REF: given.ref ?? "",
+      REPOSITORY: given.repository ?? "",
+      SUBMODULES: given.submodules ?? "",
+    },
   }),
   "actions/upload-artifact": (given) => ({
     run: upload,
@@ -171,6 +184,7 @@ export const builtIn: Readonly<Record<string, (given: With, id: string) => Scrip
   }),
   "actions/download-artifact": (given) => ({
     run: download,
+    downloads: true,
     env: {
       TO: given.path ?? ".",
       SEVERAL: given.name === undefined && given["merge-multiple"] !== "true" ? "true" : "false",
@@ -182,14 +196,18 @@ export const builtIn: Readonly<Record<string, (given: With, id: string) => Scrip
   }),
   "actions/cache/restore": cached,
   "actions/cache/save": (given, id) => ({
-    run: `printf "%s" "$KEY" > "$GH/cache-$ID"\n${save}`,
+    run: `printf "%s" "$KEY" > "$HOME/.cache-key-$ID"\n${save}`,
     env: { KEY: given.key ?? "", FILES: given.path ?? "", ID: id },
   }),
   "actions/setup-node": program("node", "node-version"),
   "actions/setup-python": program("python3", "python-version"),
   "actions/setup-go": program("go", "go-version", "version"),
   "actions/setup-java": program("java", "java-version", "-version"),
-  "ruby/setup-ruby": program("ruby", "ruby-version"),
+  "ruby/setup-ruby": (given) => {
+    const { run, env } = program("ruby", "ruby-version")(given);
+    const gems = '[ "$GEMS" != true ] || { bundle config set --local path vendor/bundle; bundle install; }\n';
+    return { run: run + gems, env: { ...env, GEMS: given["bundler-cache"] ?? "" } };
+  },
   "dtolnay/rust-toolchain": program("cargo", "toolchain"),
   "actions-rs/toolchain": program("cargo", "toolchain"),
   "shivammathur/setup-php": program("php", "php-version"),
@@ -199,5 +217,21 @@ export const builtIn: Readonly<Record<string, (given: With, id: string) => Scrip
   "astral-sh/setup-uv": program("uv", "version"),
 };
 
-/** Whether an action needs no source. @param uses with or without its version */
-export const isBuiltIn = (uses: string): boolean => Object.hasOwn(builtIn, uses.replace(/@.*$/, ""));
+/** The script of an action that needs no source. @param uses with or without its version */
+export function builtInOf(uses: string): (typeof builtIn)[string] | undefined {
+  const name = uses.replace(/@.*$/, "");
+  return Object.hasOwn(builtIn, name) ? builtIn[name] : undefined;
+}
+
+export const isBuiltIn = (uses: string): boolean => builtInOf(uses) !== undefined;
+
+/** Inputs that only make an action quicker or smaller on GitHub, or ask for what is so anyway. */
+const harmless =
+  /^(fetch-depth|fetch-tags|persist-credentials|clean|show-progress|retention-days|compression-level|overwrite|cache|cache-dependency-path|check-latest|distribution|allow-prereleases|path|pattern|merge-multiple)$/;
+
+/** Those of the inputs that the script of the action does not look at. */
+export function ignoredInputs(uses: string, given: With): string[] {
+  const read = new Set<PropertyKey>();
+  builtInOf(uses)?.(new Proxy(given, { get: (target, name) => read.add(name) && Reflect.get(target, name) }), "");
+  return Object.keys(given).filter((name) => !read.has(name) && !harmless.test(name));
+}

@@ -109,6 +109,7 @@ function translateName(text: string, place: Place, names: Names, isAll: boolean)
   switch (root) {
     case "github":
       if (first === "token") return names.secret("GITHUB_TOKEN");
+      if (first === "run_id") return "run.uid";
       if (first === "job") return "job.id";
       if (first === "run_attempt") return "run.attempt";
       if (first === "event" && rest[0] === "inputs" && rest[1] !== undefined) return names.input("inputs", [rest[1]]);
@@ -155,4 +156,17 @@ export function translateCondition(value: unknown, names: Names): string {
     "condition",
     names,
   );
+}
+
+/** A text with expressions as one expression whose value is that text. A secret stays what it is. */
+export function asExpression(text: string): string {
+  const parts = text.split(/\$\{\{((?:'(?:[^']|'')*'|[^'])*?)\}\}/);
+  const sources = parts.filter((_, index) => index % 2 === 1).map((source) => source.trim());
+  const pattern = parts
+    .map((part, index) => (index % 2 === 1 ? `{${(index - 1) / 2}}` : part.replace(/[{}]/g, "$&$&")))
+    .join("");
+  if (sources.length === 0) return quoted(text);
+  return pattern === "{0}" && /^(secrets|env)\.\w+$/.test(`${sources}`)
+    ? `${sources}`
+    : `format(${[quoted(pattern), ...sources].join(", ")})`;
 }

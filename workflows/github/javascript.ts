@@ -21,13 +21,13 @@ const quote = (text: string) => `'${text.replaceAll("'", `'\\''`)}'`;
 /**
  * The command that runs a program of an action.
  *
- * @param program path of the program
+ * @param program path of the program in the action
  * @param names of its inputs, whose values are in `GH_INPUT_0` and so on
  * @param step name of the step, which keeps the state
  */
 export function javascriptCommand(program: string, names: readonly string[], step: string): string {
   const words = [program, ...names].map(quote);
-  return `node -e ${quote(wrapper)} ${words[0]} "$GH/state-${step}" ${words.slice(1).join(" ")}\n`;
+  return `gh_node -e ${quote(wrapper)} "$GITHUB_ACTION_PATH"/${words[0]} "$GH/state-${step}" ${words.slice(1).join(" ")}\n`;
 }
 
 /** `node20` and the like. */

@@ -15,12 +15,10 @@ export interface GithubFinding {
 export interface Surroundings {
   /** Values of `github`, by name: `sha`, `ref_name`, `repository`. */
   readonly github: Readonly<Record<string, string>>;
-  /** Where the sources are: a directory of this machine, or an address that git reads. */
-  readonly source: string;
-  /** Directory that keeps caches; without one every cache is empty. */
-  readonly cache?: string;
-  /** Home of whoever calls, where version managers keep programs. */
-  readonly home?: string;
+  /** Whether the jobs run on this machine, whatever their image, and only now. */
+  readonly isLocal: boolean;
+  /** What built-in actions need to know: RUNNER_SOURCE, RUNNER_CACHE and the like. */
+  readonly runner: Readonly<Record<string, string>>;
   /** Whether `secrets.NAME` has a value; the name is in upper case. */
   hasSecret(name: string): boolean;
   /** The Runtime for the labels of `runs-on`; undefined where no machine is like that. */
@@ -74,3 +72,9 @@ export const workflowName = (file: string): string =>
   )
     .toLowerCase()
     .replaceAll("_", "-");
+
+/** Minutes as our durations; a number only. */
+export function minutes(value: unknown): string | undefined {
+  const number = Number(value);
+  return value === undefined || value === null || !(number > 0) ? undefined : `${Math.round(number * 60)}s`;
+}

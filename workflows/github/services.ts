@@ -1,51 +1,51 @@
-import { isMap, listed, type Map_, membersOf, type StepSpec } from "./model.ts";
+import { listed, nameFrom, type StepSpec } from "./model.ts";
 
-/** A service is a container beside the job: Docker runs it where it is there; else what listens on the port already is taken for it. */
+/** A service is a process in the background, which ends with the job: the program that the Runtime has for its image, else a container. */
 const start = `
-port=\${PORTS%% *}; port=\${port%%:*}
-if command -v docker > /dev/null 2>&1; then
-  publish=(); for one in $PORTS; do publish+=(-p "$one"); done
-  docker run -d --rm --name "$CONTAINER" "\${publish[@]}" --env-file <(printf "%s\\n" "$VARIABLES") "$IMAGE" > /dev/null
-  echo "Service $SERVICE: container $CONTAINER"
+image=\${SERVICE_IMAGE##*/}; program=service-\${image%%[:@]*}; log=$HOME/$SERVICE_STEP.log; pid="" inside=()
+port=\${SERVICE_PORTS%% *}; port=\${port%%[:/]*}
+if command -v "$program" > /dev/null; then
+  TMPDIR=$(mktemp -d -p "$HOME") SERVICE_PORT=$port "$program" > "$log" 2>&1 & pid=$!
+elif docker info > /dev/null 2>&1; then
+  name=krt-$KRUNTIME_RUN_UID; inside=(docker exec "$name"); given=()
+  for one in $SERVICE_PORTS; do given+=(-p "$one"); done; for one in $SERVICE_VARIABLES; do given+=(-e "$one"); done
+  docker run -d --rm --name "$name" "\${given[@]}" "$SERVICE_IMAGE" > /dev/null
+  (trap 'docker rm -f "$name"' EXIT; docker logs -f "$name") > "$log" 2>&1 & pid=$!
 fi
-[ -n "$port" ] || exit 0
-for _ in $(seq 1 60); do (exec 3<> "/dev/tcp/127.0.0.1/$port") 2> /dev/null && exit 0; command -v docker > /dev/null 2>&1 || break; sleep 1; done
-echo "::error::nothing listens on port $port for service $SERVICE: start $IMAGE there, or install Docker, which runs it for the job"; exit 1
+listens() { (exec 3<> "/dev/tcp/127.0.0.1/$port") 2> /dev/null; }
+if [ -z "$pid" ]; then
+  listens && { echo "::warning::what listens on port $port is taken for $SERVICE_IMAGE"; exit 0; }
+  echo "nothing can run $SERVICE_IMAGE: put a program $program on the PATH of the Runtime" >&2; exit 1
+fi
+until { [ -z "$port" ] || listens; } && "\${inside[@]}" sh -c "$SERVICE_HEALTH" > /dev/null 2>&1; do
+  kill -0 "$pid" 2> /dev/null && [ $((++tries)) -lt 600 ] || { tail "$log" >&2; echo "$SERVICE_IMAGE did not get ready" >&2; exit 1; }
+  sleep 0.2
+done
 `.trimStart();
 
-const stop = 'command -v docker > /dev/null 2>&1 && docker rm -f "$CONTAINER" > /dev/null 2>&1 || true\n';
+interface Service {
+  readonly image: string;
+  readonly env?: Readonly<Record<string, unknown>>;
+  readonly ports?: readonly unknown[];
+  /** Of `docker create`; `--health-cmd` is what counts. */
+  readonly options?: string;
+}
 
-/** Steps that start the services of a job before its own, and end them after. */
-export function serviceSteps(
-  services: unknown,
-  text: (value: unknown) => string,
-): { readonly before: readonly StepSpec[]; readonly after: readonly StepSpec[] } {
-  const all = membersOf(services).filter((entry): entry is [string, Map_] => isMap(entry[1]));
-  const containerOf = (id: string) => `krt-\${{ run.uid }}-\${{ job.id }}-${id}`;
-  const name = (id: string) => id.replace(/[^A-Za-z0-9]+/g, "-");
-  return {
-    before: all.map(([id, service]) => ({
-      name: `service-${name(id)}`,
-      shell: "bash",
-      env: {
-        SERVICE: id,
-        CONTAINER: containerOf(id),
-        IMAGE: text(service.image),
-        PORTS: listed(service.ports)
-          .map((port) => (port.includes(":") ? port : `${port}:${port}`))
-          .join(" "),
-        VARIABLES: membersOf(service.env)
-          .map(([key, value]) => `${key}=${text(value)}`)
-          .join("\n"),
-      },
-      run: start,
-    })),
-    after: all.map(([id]) => ({
-      name: `end-service-${name(id)}`,
-      if: "always()",
-      shell: "bash",
-      env: { CONTAINER: containerOf(id) },
-      run: stop,
-    })),
+/** The step that starts a service, and ends when it is ready. */
+export function serviceStep(
+  id: string,
+  { image, env = {}, ports, options = "" }: Service,
+): StepSpec & { name: string } {
+  const name = nameFrom(`service-${id}`, "service");
+  const health = /--health-cmd[= ]+(?:"([^"]*)"|'([^']*)'|(\S+))/.exec(options)?.slice(1).join("") ?? "true";
+  const own = {
+    SERVICE_STEP: name,
+    SERVICE_IMAGE: image,
+    SERVICE_PORTS: listed(ports)
+      .map((port) => (port.includes(":") ? port : `${port.split("/")[0]}:${port}`))
+      .join(" "),
+    SERVICE_VARIABLES: Object.keys(env).join(" "),
+    SERVICE_HEALTH: health,
   };
+  return { name, shell: "bash", env: { ...env, ...own }, run: start };
 }

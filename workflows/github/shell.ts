@@ -1,37 +1,33 @@
 /** What a runner of GitHub gives the steps of a job, as a file that each of them reads first. Bash, as the scripts themselves. */
 
+import { podPaths } from "#api/pod-layout.ts";
+
+/** Where a Pod has our Node. */
+const own = podPaths.executor;
+
 /** Where the steps of a job keep what they hand each other; HOME is that of the job. */
 const home = '"$HOME/.github"';
 
-/** Variables with values of the runner; what a workflow writes down itself comes by its env. */
-const begin = `
-GH=$HOME/.github
-export CI=true GITHUB_ACTIONS=true GITHUB_WORKSPACE=$PWD RUNNER_WORKSPACE=$PWD RUNNER_TEMP=$GH/temp RUNNER_TOOL_CACHE=$GH/tools
-export GITHUB_ENV=$GH/env GITHUB_PATH=$GH/path GITHUB_STEP_SUMMARY=$GH/summary.md GITHUB_EVENT_PATH=$GH/event.json
-export GITHUB_OUTPUT=$KRUNTIME_OUTPUTS GITHUB_STATE=$GH/state
-mkdir -p "$RUNNER_TEMP" "$RUNNER_TOOL_CACHE"; touch "$GITHUB_ENV" "$GITHUB_PATH" "$GITHUB_STEP_SUMMARY" "$GITHUB_STATE"
-[ -f "$GITHUB_EVENT_PATH" ] || echo "{}" > "$GITHUB_EVENT_PATH"
+/** Once for the job: variables of the runner, beside those that the agent gives every step. */
+const runner = `GH=$HOME/.github; mkdir -p "$GH/temp" "$GH/tools"; echo "{}" > "$GH/event.json"; touch "$GITHUB_PATH"
+printf '%s\\n' GITHUB_ACTIONS=true RUNNER_OS=Linux "RUNNER_WORKSPACE=$PWD" "RUNNER_TEMP=$GH/temp" "RUNNER_TOOL_CACHE=$GH/tools" \\
+  "GITHUB_EVENT_PATH=$GH/event.json" "GITHUB_STATE=$GH/state" >> "$GITHUB_ENV"
 `;
 
-/** The arguments are the names of variables that the step sets itself: these win over what earlier steps wrote. */
-const variables = String.raw`
-gh_own=" $* "
-gh_set() { case "$gh_own" in *" $1 "*) ;; *) export "$1=$2";; esac; }
-while IFS= read -r gh_line || [ -n "$gh_line" ]; do
-  case $gh_line in
-    "") ;;
-    [A-Za-z_]*"<<"*)
-      gh_name=${"$"}{gh_line%%<<*} gh_end=${"$"}{gh_line#*<<} gh_value="" gh_first=1
-      while IFS= read -r gh_line && [ "$gh_line" != "$gh_end" ]; do
-        [ $gh_first = 1 ] && gh_value=$gh_line || gh_value=$gh_value$'\n'$gh_line
-        gh_first=0
-      done
-      gh_set "$gh_name" "$gh_value";;
-    *=*) gh_set "${"$"}{gh_line%%=*}" "${"$"}{gh_line#*=}";;
-  esac
-done < "$GITHUB_ENV"
-while IFS= read -r gh_line || [ -n "$gh_line" ]; do [ -z "$gh_line" ] || PATH=$gh_line:$PATH; done < "$GITHUB_PATH"
-export PATH
+/** RUNNER_ACTION is where the action of the step is: in the checkout, on this machine, or in a repository. */
+const begin = `
+GH=$HOME/.github; : >> "$GITHUB_STEP_SUMMARY"; : >> "$GITHUB_OUTPUT"
+case \${RUNNER_ACTION-} in
+  "") ;;
+  ./*) export GITHUB_ACTION_PATH=$GITHUB_WORKSPACE/$RUNNER_ACTION;;
+  /*) export GITHUB_ACTION_PATH=$RUNNER_ACTION;;
+  *) [[ $RUNNER_ACTION =~ ^([^/]+/[^/@]+)([^@]*)@(.+)$ ]]; gh_found=$GH/actions/\${BASH_REMATCH[1]}/\${BASH_REMATCH[3]}
+    export GITHUB_ACTION_PATH=$gh_found\${BASH_REMATCH[2]}
+    [ -f "$gh_found/.git/index" ] || { git init -q "$gh_found"; git -C "$gh_found" fetch -q --depth 1 -- "$GITHUB_SERVER_URL/\${BASH_REMATCH[1]}" "\${BASH_REMATCH[3]}"; git -C "$gh_found" checkout -q FETCH_HEAD; };;
+esac
+gh_node() {
+  if [ -z "\${RUNNER_NODE-}" ] && [ -x ${own}/node ]; then ${own}/lib/ld.so --library-path ${own}/lib ${own}/node "$@"; else "\${RUNNER_NODE:-node}" "$@"; fi
+}
 `;
 
 /** Fills in what only this machine knows, in variables that came with the step. */
@@ -62,28 +58,26 @@ for gh_name in $(compgen -e); do
   [ -n "$gh_words" ] || continue
   declare -n gh_array=${"$"}{gh_name}_W; IFS=$'\037'; set -f; gh_array=(${"$"}{gh_value#*$'\037'}); set +f; unset IFS; unset -n gh_array
 done
-unset gh_markers gh_own gh_line gh_name gh_value gh_end gh_first gh_found gh_key gh_new gh_words gh_list gh_alone
+unset gh_markers gh_name gh_value gh_found gh_key gh_new gh_words gh_list gh_alone
 `;
 
 /** The file `job.sh`. */
-const jobScript = [begin, variables, markers].join("").trimStart();
+const jobScript = [begin, markers].join("").trimStart();
 
 /** The first step of a job: writes the file, for a job with these markers. */
 export function setUp(known: readonly string[]): string {
   const list = known.map((one) => `'${one.replaceAll("'", "'\\''")}'`).join(" ");
-  return `mkdir -p ${home}\ncat > ${home}/job.sh <<'END OF JOB'\ngh_markers=(${list})\n${jobScript}END OF JOB\n`;
+  return `${runner}cat > ${home}/job.sh <<'END OF JOB'\ngh_markers=(${list})\n${jobScript}END OF JOB\n`;
 }
 
 /**
  * What stands before a script, on its first line: errors keep their line numbers.
  *
- * @param own names of the variables that the step sets itself
  * @param directory as it is written, perhaps with expressions
  */
-export function prelude(own: readonly string[], directory: string | undefined): string {
-  const names = own.map((name) => ` ${name}`).join("");
+export function prelude(directory?: string): string {
   const change = directory === undefined ? "" : `cd "$GITHUB_WORKSPACE"; cd "${directory}"; `;
-  return `. "$HOME/.github/job.sh"${names === "" ? ' ""' : names}; ${change}`;
+  return `. "$HOME/.github/job.sh"; ${change}`;
 }
 
 /** Something that a step is to look up for the expressions of the next one. */
@@ -98,5 +92,5 @@ export function lookUp(questions: readonly Question[]): string {
     const value = kind === "var" ? `"\${${name}-}"` : `"$(gh_hash '${name.replaceAll("'", "")}')"`;
     return `printf 'value-${index}<<END OF VALUE\\n%s\\nEND OF VALUE\\n' ${value} >> "$GITHUB_OUTPUT"`;
   });
-  return `${prelude([], undefined)}${lines.join("\n")}\n`;
+  return `${prelude()}${lines.join("\n")}\n`;
 }

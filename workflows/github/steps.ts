@@ -3,12 +3,14 @@ import { splitTemplate } from "../expressions/template.ts";
 import { LostTrack } from "../script/placement.ts";
 import { placeInShell } from "../script/shell.ts";
 import { places } from "../script/shell-places.ts";
-import { builtIn, type Scripted } from "./actions.ts";
-import { markersIn, type Names, translateCondition, translateText } from "./expressions.ts";
+import { builtInOf, ignoredInputs, type Scripted } from "./actions.ts";
+import { asExpression, type Names, type Place, translateCondition, translateText } from "./expressions.ts";
 import { isJavascript, javascriptCommand } from "./javascript.ts";
-import { isMap, type Map_, membersOf, nameFrom, type StepSpec } from "./model.ts";
+import { isMap, type Map_, membersOf, minutes, type StepSpec } from "./model.ts";
 import { Questions } from "./questions.ts";
 import { prelude } from "./shell.ts";
+import { nameSteps } from "./step-names.ts";
+import { stagedAt } from "./uploads.ts";
 
 /** What the steps of a job stand in. */
 export interface StepsAround {
@@ -16,6 +18,8 @@ export interface StepsAround {
   names(path: string, variables: readonly string[], ask?: Names["ask"]): Names;
   /** `defaults.run` of the job, over that of the workflow. */
   readonly defaults: { readonly shell?: string; readonly "working-directory"?: string };
+  /** Notes something that has no effect here. */
+  warn(path: string, message: string): void;
   /** The definition of a composite action that is at hand. */
   composite(uses: string): Map_ | undefined;
   /** Artifacts that a step gets by its `with`; says what is wrong itself. */
@@ -28,36 +32,8 @@ export interface PlacedStep {
   readonly path: string;
 }
 
-/** Names of steps by their `id`, and one that is free for each step. */
-export function nameSteps(steps: readonly Map_[]): {
-  readonly names: readonly string[];
-  readonly byId: Map<string, string>;
-} {
-  const taken = new Set(["set-up-job"]);
-  const byId = new Map<string, string>();
-  // Those with an id come first: expressions know them by it.
-  const order = steps
-    .map((_, index) => index)
-    .sort((a, b) => Number(steps[a]?.id === undefined) - Number(steps[b]?.id === undefined));
-  const names: string[] = [];
-  for (const index of order) {
-    const { id, name, uses, run } = steps[index] ?? {};
-    const said = [id, name, typeof uses === "string" ? uses.replace(/@.*/, "").replace(/^.*\//, "") : undefined, run];
-    const wanted = nameFrom(
-      String(said.find((text) => typeof text === "string" && text !== "") ?? "").split("\n")[0] ?? "",
-      `step-${index + 1}`,
-    );
-    let free = wanted;
-    for (let more = 2; taken.has(key(free)); more++) free = `${wanted}-${more}`;
-    taken.add(key(free));
-    names[index] = free;
-    if (typeof id === "string") byId.set(id.toLowerCase(), free);
-  }
-  return { names, byId };
-}
-
-/** As object names have it: case makes no difference, and `_` is `-`. */
-const key = (name: string) => name.toLowerCase().replaceAll("_", "-");
+/** A string of Python or JavaScript that is one expression: its value is a string here already. */
+const wholeString = /(?<![\w"'])(["'])(\$\{\{(?:(?!\}\}).)*\}\})\1(?!["'])/g;
 
 const shells: Readonly<Record<string, StepSpec["shell"]>> = {
   bash: "bash",
@@ -91,25 +67,27 @@ function translateAlone(
   const own = membersOf(step.env).map(([variable]) => variable);
   const names = around.names(path, own);
   const common = commonOf(step, names);
-  const env = envOf(step.env, names);
+  // Only bash fills in what the machine knows when the step begins: for others a step before looks it up.
+  const isBash = typeof step.run !== "string" || (shellOf(step, around).shell ?? "bash") === "bash";
+  const env = envOf(step.env, around.names(path, []), isBash ? "text" : "output");
   if (typeof step.run === "string") {
     return { steps: [{ path, step: { name, ...common, ...scriptOf(step.run, step, env, names, around) } }], after: [] };
   }
   const uses = String(step.uses ?? "");
-  const action = uses.replace(/@.*$/, "");
   const given = Object.fromEntries(
     membersOf(step.with).map(([input, value]) => [input, translateText(String(value ?? ""), names)]),
   );
-  const known = builtIn[action];
-  if (known === undefined) return translateComposite(step, name, path, around, names, common);
+  const known = builtInOf(uses);
+  if (known === undefined) return translateAction(step, { name, path, names, common, env }, around);
   const scripted = known(given, name);
-  const isDownload = action === "actions/download-artifact";
-  const artifacts = isDownload ? around.artifacts(given, path) : [];
-  const staged = isDownload ? { STAGED: artifacts.map((artifact) => artifact.path).join(" ") } : {};
+  for (const input of ignoredInputs(uses, given))
+    around.warn(`${path}.with.${input}`, `${uses} has no such input here`);
+  const artifacts = scripted.downloads ? around.artifacts(given, path) : [];
+  const staged = stagedAt(artifacts);
   const at = (one: Pick<Scripted, "run" | "env">): Pick<StepSpec, "shell" | "run" | "env"> => ({
     shell: "bash",
     env: { ...env, ...one.env, ...staged },
-    run: `${prelude([...own, ...Object.keys({ ...one.env, ...staged })], undefined)}${one.run.trimStart()}`,
+    run: `${prelude()}${one.run.trimStart()}`,
   });
   const { after } = scripted;
   return {
@@ -119,14 +97,18 @@ function translateAlone(
   };
 }
 
-function translateComposite(
-  step: Map_,
-  name: string,
-  path: string,
-  around: StepsAround,
-  names: Names,
-  common: Partial<StepSpec>,
-): ReturnType<typeof translateStep> {
+/** What is known of a step, whatever it does. */
+interface Head {
+  readonly name: string;
+  readonly path: string;
+  readonly names: Names;
+  readonly common: Partial<StepSpec>;
+  readonly env: Readonly<Record<string, string>>;
+}
+
+/** A step that uses an action which is not built in. */
+function translateAction(step: Map_, head: Head, around: StepsAround): ReturnType<typeof translateStep> {
+  const { name, path, names, common } = head;
   const uses = String(step.uses ?? "");
   const definition = around.composite(uses);
   const runs = isMap(definition?.runs) ? definition.runs : undefined;
@@ -143,36 +125,37 @@ function translateComposite(
     const value = given[input] ?? (isMap(declared[input]) ? declared[input].default : undefined) ?? "";
     return translateText(String(value), names);
   };
-  if (isLocal)
-    return javascriptSteps(name, path, runs ?? {}, String(definition?.directory), declared, valueOfInput, common);
+  const outerEnv = { ...head.env, RUNNER_ACTION: String(definition?.place) };
+  if (isLocal) {
+    const values = Object.keys({ ...declared, ...given }).map((input) => [input, valueOfInput(input)] as const);
+    return javascriptSteps({ ...head, env: outerEnv }, runs ?? {}, values);
+  }
   const inner = (Array.isArray(runs?.steps) ? runs.steps : []).filter(isMap);
   const { names: innerNames, byId } = nameSteps(inner);
-  const inputs = Object.fromEntries(Object.keys(declared).map((input) => [variableOf(input), valueOfInput(input)]));
   const all = inner.map((each, index) => {
-    // Its inputs are variables of each of its steps: no value of the job becomes code there.
     const own: StepsAround = {
       ...around,
       defaults: {},
-      names: (_, variables) => {
-        const outer = around.names(path, [...variables, ...Object.keys(inputs)]);
+      names: (_, variables, ask) => {
+        const outer = around.names(path, variables, ask);
         return {
           ...outer,
-          runner: outer.runner,
           problem: (message, advice) => outer.problem(`${uses}: ${message}`, advice),
-          hasVariable: (variable) => outer.hasVariable(variable),
           step: (id) => `${name}-${byId.get(id.toLowerCase()) ?? id}`,
           input: (context, parts) =>
-            context === "inputs" ? `env.${variableOf(parts[0] ?? "")}` : outer.input(context, parts),
+            context === "inputs" ? asExpression(valueOfInput(parts[0] ?? "")) : outer.input(context, parts),
         };
       },
     };
-    const env = { ...inputs, ...(isMap(each.env) ? each.env : {}) };
-    return translateStep({ ...each, env }, `${name}-${innerNames[index]}`.slice(0, 60), path, own);
+    return translateStep(each, `${name}-${innerNames[index]}`.slice(0, 60), path, own);
   });
   const steps = all
     .flatMap((one) => one.steps)
-    .map((one) => ({ path, step: { ...one.step, ...within(common, one.step) } }));
-  const outer = around.names(path, Object.keys(inputs));
+    .map((one) => ({
+      path,
+      step: { ...one.step, ...within(common, one.step), env: { ...outerEnv, ...one.step.env } },
+    }));
+  const outer = around.names(path, []);
   const inside: Names = { ...outer, step: (id) => `${name}-${byId.get(id.toLowerCase()) ?? id}` };
   const outputs = membersOf(definition?.outputs).flatMap(([output, value]) =>
     isMap(value) ? [[output, translateText(String(value.value ?? ""), inside)] as const] : [],
@@ -183,7 +166,7 @@ function translateComposite(
     ([output], index) =>
       `printf '${output}<<END OF VALUE\\n%s\\nEND OF VALUE\\n' "$OUTPUT_${index}" >> "$GITHUB_OUTPUT"`,
   );
-  const run = `${prelude(Object.keys(env), undefined)}${lines.join("\n") || "true"}\n`;
+  const run = `${prelude()}${lines.join("\n") || "true"}\n`;
   const last: PlacedStep = { path, step: { name, ...common, shell: "bash", env, run } };
   return { steps: [...steps, last], after: all.flatMap((one) => one.after) };
 }
@@ -196,29 +179,31 @@ function within(outer: Partial<StepSpec>, { if: own }: StepSpec): Partial<StepSp
 
 /** An action in JavaScript, and its `post` at the end of the job. */
 function javascriptSteps(
-  name: string,
-  path: string,
+  { name, path, common, env }: Head,
   runs: Map_,
-  directory: string,
-  declared: Map_,
-  valueOfInput: (input: string) => string,
-  common: Partial<StepSpec>,
+  inputs: readonly (readonly [name: string, value: string])[],
 ): ReturnType<typeof translateStep> {
-  const inputs = Object.keys(declared);
-  const env = Object.fromEntries(inputs.map((input, index) => [`GH_INPUT_${index}`, valueOfInput(input)]));
   const at = (program: unknown) => ({
     shell: "bash" as const,
-    env: { ...env, GITHUB_ACTION_PATH: directory },
-    run: `${prelude(Object.keys(env), undefined)}${javascriptCommand(`${directory}/${program}`, inputs, name)}`,
+    env: { ...env, ...Object.fromEntries(inputs.map(([, value], index) => [`GH_INPUT_${index}`, value])) },
+    run: `${prelude()}${javascriptCommand(
+      String(program),
+      inputs.map(([input]) => input),
+      name,
+    )}`,
   });
-  const post = { name: `post-${name}`.slice(0, 60), if: String(runs["post-if"] ?? "always()"), ...at(runs.post) };
+  const pre =
+    runs.pre === undefined ? [] : [{ path, step: { name: `pre-${name}`.slice(0, 60), ...common, ...at(runs.pre) } }];
+  const post = {
+    name: `post-${name}`.slice(0, 60),
+    if: `(${runs["post-if"] ?? "always()"}) && steps.${name}.outcome != 'skipped'`,
+    ...at(runs.post),
+  };
   return {
-    steps: [{ path, step: { name, ...common, ...at(runs.main) } }],
+    steps: [...pre, { path, step: { name, ...common, ...at(runs.main) } }],
     after: runs.post === undefined ? [] : [{ path, step: post }],
   };
 }
-
-const variableOf = (input: string) => `INPUT_${input.toUpperCase().replace(/[^A-Z0-9_]/g, "_")}`;
 
 function commonOf(step: Map_, names: Names): Partial<StepSpec> {
   const flag = step["continue-on-error"];
@@ -230,40 +215,42 @@ function commonOf(step: Map_, names: Names): Partial<StepSpec> {
   };
 }
 
-/** Minutes as our durations; a number only. */
-export function minutes(value: unknown): string | undefined {
-  const number = Number(value);
-  return value === undefined || value === null || !(number > 0) ? undefined : `${Math.round(number * 60)}s`;
-}
+export const envOf = (env: unknown, names: Names, place: Place = "text"): Record<string, string> =>
+  Object.fromEntries(
+    membersOf(env).map(([name, value]) => [name, translateText(String(value ?? ""), names, undefined, place)]),
+  );
 
-export const envOf = (env: unknown, names: Names): Record<string, string> =>
-  Object.fromEntries(membersOf(env).map(([name, value]) => [name, translateText(String(value ?? ""), names)]));
+function shellOf(step: Map_, { defaults }: StepsAround) {
+  const [program = ""] = String(step.shell ?? defaults.shell ?? "")
+    .trim()
+    .split(/\s+/);
+  return { program, shell: shells[program] };
+}
 
 function scriptOf(
   text: string,
   step: Map_,
   env: Readonly<Record<string, string>>,
   names: Names,
-  { defaults }: StepsAround,
+  around: StepsAround,
 ): Pick<StepSpec, "shell" | "run" | "env"> {
-  const asked = String(step.shell ?? defaults.shell ?? "").trim();
-  const directory = step["working-directory"] ?? defaults["working-directory"];
-  const program = asked.split(/\s+/)[0] ?? "";
-  const shell = asked === "" ? undefined : shells[program];
-  if (asked !== "" && shell === undefined) {
+  const { program, shell } = shellOf(step, around);
+  const directory = step["working-directory"] ?? around.defaults["working-directory"];
+  if (program !== "" && shell === undefined) {
     names.problem(`there is no shell ${program} here`, "Use bash, sh, python or node.");
   }
   const given = Object.keys(env).length > 0 ? { env: { ...env } } : {};
   if (shell === "python" || shell === "node") {
-    const run = translateText(text, names);
-    if (directory !== undefined || markersIn([run, env]).length > 0) {
-      const message = `a step with shell ${shell} has no working-directory, and no values of the runner`;
-      names.problem(message, `Use the shell bash, and call ${shell} from there.`);
-    }
-    return { ...given, shell, run };
+    const lookedUp = (written: unknown) => translateText(String(written), names, undefined, "output");
+    return {
+      ...given,
+      shell,
+      run: lookedUp(text).replace(wholeString, "$2"),
+      ...(directory !== undefined && { "working-directory": lookedUp(directory) }),
+    };
   }
   const where = directory === undefined ? undefined : translateText(String(directory), names);
-  const run = `${prelude(Object.keys(env), where)}${translateScript(text, names)}`;
+  const run = `${prelude(where)}${translateScript(text, names)}`;
   // `bash` by name lets a pipe fail with any of its commands; without a name it does not.
   return { ...given, ...(shell !== undefined && program === "bash" && { shell }), run };
 }

@@ -69,18 +69,19 @@ function wanted(name: string | undefined, pattern: string | undefined): (text: s
 }
 
 function uploadsOf(id: string, job: Map_): Upload[] {
-  const steps = (Array.isArray(job.steps) ? job.steps : []).filter(isMap);
+  const steps = (Array.isArray(job.steps) ? job.steps : [])
+    .filter(isMap)
+    .filter(({ uses }) => /^actions\/upload-artifact(@|$)/.test(String(uses)));
+  if (steps.length === 0) return [];
   const matrix = isMap(job.strategy) && isMap(job.strategy.matrix) ? expandMatrix(id, job.strategy.matrix) : undefined;
   const rows = matrix?.ok === true ? matrix.instances.map(({ values }) => values) : [{}];
-  return steps
-    .filter(({ uses }) => String(uses).startsWith("actions/upload-artifact@"))
-    .flatMap((step) => {
-      const name = String(isMap(step.with) ? (step.with.name ?? "artifact") : "artifact");
-      const names = rows.map((row) =>
-        name.replace(/\$\{\{\s*matrix\.([\w.-]+)\s*\}\}/g, (_, path: string) => valueIn(row, path)),
-      );
-      return [...new Set(names)].map((each) => ({ job: id, name: each }));
-    });
+  return steps.flatMap((step) => {
+    const name = String(isMap(step.with) ? (step.with.name ?? "artifact") : "artifact");
+    const names = rows.map((row) =>
+      name.replace(/\$\{\{\s*matrix\.([\w.-]+)\s*\}\}/g, (_, path: string) => valueIn(row, path)),
+    );
+    return [...new Set(names)].map((each) => ({ job: id, name: each }));
+  });
 }
 
 function valueIn(row: unknown, path: string): string {
@@ -88,3 +89,7 @@ function valueIn(row: unknown, path: string): string {
   for (const part of path.split(".")) value = isMap(value) ? value[part] : undefined;
   return String(value ?? "");
 }
+
+/** Tells the script of `actions/download-artifact` where they lie. */
+export const stagedAt = (artifacts: NonNullable<StepSpec["artifacts"]>): Record<string, string> =>
+  artifacts.length === 0 ? {} : { STAGED: artifacts.map(({ path }) => path).join(" ") };

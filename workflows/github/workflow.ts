@@ -8,6 +8,7 @@ import {
   listed,
   type Map_,
   membersOf,
+  minutes,
   type Surroundings,
   type TranslatedWorkflow,
   type WorkflowSpec,
@@ -16,17 +17,15 @@ import {
 import { Inputs } from "./names.ts";
 import { Questions } from "./questions.ts";
 import { placeOf, withoutLeft } from "./runners.ts";
-import { serviceSteps } from "./services.ts";
 import { setUp } from "./shell.ts";
-import { envOf, minutes, nameSteps, type PlacedStep, type StepsAround, translateStep } from "./steps.ts";
+import { nameSteps } from "./step-names.ts";
+import { envOf, type PlacedStep, type StepsAround, translateStep } from "./steps.ts";
+import { heeded, unheeded } from "./unheeded.ts";
 import { Uploads } from "./uploads.ts";
 
 /** Whether a YAML document is a workflow of GitHub Actions, and none of our objects. */
 export const isGithubWorkflow = (value: unknown): value is Map_ =>
   isMap(value) && isMap(value.jobs) && !("apiVersion" in value) && !("kind" in value);
-
-/** Keys that change nothing for what runs here. */
-const silent = new Set(["name", "run-name", "on", "true", "permissions", "concurrency", "env", "defaults", "jobs"]);
 
 /**
  * A workflow of GitHub Actions as a Workflow.
@@ -42,7 +41,10 @@ export function translateWorkflow(
 ): TranslatedWorkflow {
   const findings: GithubFinding[] = [];
   const origins = new Map<string, string>();
-  const inputs = new Inputs(workflow.on, around);
+  const inputs = new Inputs(workflow.on, {
+    ...around,
+    github: { workflow: String(workflow.name ?? workflowName(file)), ...around.github },
+  });
   const runtimes = new Set<string>();
   const jobs: Record<string, JobSpec> = {};
   const variables = Object.keys(isMap(workflow.env) ? workflow.env : {});
@@ -68,9 +70,8 @@ export function translateWorkflow(
     runner: { os: "Linux", arch: "X64", name: "krt", environment: "self-hosted", debug: "" },
     problem: (message, advice) => void note(path, message, advice),
   });
-  for (const key of Object.keys(workflow)) {
-    if (!silent.has(key)) note(key, `"${key}" is no key of a workflow`, "Take it away.", "warning");
-  }
+  const warn = (path: string, message: string) => note(path, message, "The workflow runs without it.", "warning");
+  for (const [path, message] of unheeded(workflow)) warn(path, message);
   for (const [id, job] of membersOf(workflow.jobs)) {
     const path = `jobs.${id}`;
     if (!isMap(job)) {
@@ -130,32 +131,27 @@ export function translateWorkflow(
       names: (at, more, ask) => namesAt(at, [...fixed, ...more], byId, ask),
       defaults: { ...runDefaults(workflow), ...runDefaults(job) },
       composite,
+      warn,
       artifacts: (given, at) => uploads.taken(id, given, (message, advice) => void note(at, message, advice)),
     };
-    const translated = steps.map((step, index) =>
+    const done = steps.map((step, index) =>
       translateStep(step, names[index] ?? "", `${path}.steps[${index}]`, stepsAround),
     );
-    for (const [index, { run }] of steps.entries()) {
-      if (typeof run !== "string" || !background.test(run)) continue;
-      const message = "what a step starts with & ends with that step here, and on GitHub with the job";
-      note(`${path}.steps[${index}].run`, message, "Start it in the step that needs it.", "warning");
-    }
-    const services = serviceSteps(job.services, (value) => translateText(String(value ?? ""), head));
-    const begin: PlacedStep[] = [{ name: "set-up-job" }, ...services.before].map((step) => ({
-      path,
-      step,
-    }));
     // What an action leaves for the end of the job comes in the order in which it leaves on GitHub: the last one first.
-    const all = [
-      ...begin,
-      ...translated.flatMap((one) => one.steps),
-      ...translated.flatMap((one) => one.after).reverse(),
-      ...services.after.map((step) => ({ path, step })),
+    const all: PlacedStep[] = [
+      { path, step: { name: "set-up-job" } },
+      ...done.flatMap((one) => one.steps),
+      ...done.flatMap((one) => one.after).reverse(),
     ];
     for (const [index, one] of all.entries()) origins.set(`spec.jobs.${id}.steps[${index}]`, one.path);
-    const matrix = strategy.matrix === undefined ? undefined : matrixOf(strategy.matrix, place, head);
+    const matrix = translated(isMap(strategy.matrix) ? withoutLeft(strategy.matrix, place) : strategy.matrix, head);
     const needs = [...new Set([...listed(job.needs), ...uploads.producersOf(id)])];
-    const env = envOf(job.env, namesAt(path, variables));
+    const env = {
+      ...envOf(isMap(job.container) && job.container.env, head),
+      ...envOf(job.env, namesAt(path, variables)),
+    };
+    if (around.isLocal && job.container !== undefined)
+      warn(`${path}.container`, "the job runs on this machine, and not in its image");
     const last = new Questions("look-at-the-end");
     const outputs = Object.fromEntries(
       membersOf(job.outputs).map(([name, value]) => [
@@ -168,6 +164,7 @@ export function translateWorkflow(
       ...shared,
       ...(needs.length > 0 && { needs }),
       "runs-on": place.runsOn,
+      ...containersOf(job, head, around),
       ...(Object.keys(env).length > 0 && { env }),
       ...(Object.keys(outputs).length > 0 && { outputs }),
       ...(matrix !== undefined && {
@@ -191,14 +188,14 @@ export function translateWorkflow(
   const github = namesAt("env", []);
   const env = {
     ...Object.fromEntries(
-      ["sha", "ref", "ref_name", "repository", "event_name", "actor", "server_url"].map((name) => [
+      ["sha", "ref", "ref_name", "repository", "event_name", "actor", "server_url", "workflow"].map((name) => [
         `GITHUB_${name.toUpperCase()}`,
         `\${{ ${inputs.find("github", [name])} }}`,
       ]),
     ),
-    SOURCE: around.source,
-    ...(around.cache !== undefined && { CACHE: around.cache }),
-    ...(around.home !== undefined && { HOME_OF_USER: around.home }),
+    GITHUB_RUN_ID: "${{ run.uid }}",
+    GITHUB_RUN_ATTEMPT: "${{ run.attempt }}",
+    ...around.runner,
     ...envOf(workflow.env, github),
   };
   for (const [id, job] of Object.entries(jobs)) {
@@ -207,7 +204,26 @@ export function translateWorkflow(
       jobs[id] = { ...job, steps: [{ ...first, run: setUp(markersIn([env, job])) }, ...others] };
   }
   const outputs = outputsOf(workflow.on, github);
-  const spec = { inputs: inputs.declared, env, ...(outputs !== undefined && { outputs }), jobs };
+  const whole = ["run-name", "concurrency"]
+    .filter((key) => key in workflow)
+    .map((key) => [key, translated(workflow[key], namesAt(key, []))]);
+  const schedule = around.isLocal ? [] : scheduleOf(workflow.on, inputs.declared);
+  if (schedule.length > 0)
+    note(
+      "on.schedule",
+      "the cluster starts the Workflow at these times from now on",
+      "Delete it to end that.",
+      "warning",
+    );
+  const spec = {
+    ...(typeof workflow.name === "string" && { name: workflow.name }),
+    ...Object.fromEntries(whole),
+    ...(schedule.length > 0 && { on: { schedule } }),
+    inputs: inputs.declared,
+    env,
+    ...(outputs !== undefined && { outputs }),
+    jobs,
+  };
   return { name: workflowName(file), spec, runtimes: [...runtimes], findings, origins };
 }
 
@@ -226,9 +242,6 @@ function mayWrite({ run, uses }: Map_, name: string): boolean {
   return typeof uses === "string" && !isBuiltIn(uses);
 }
 
-/** A command that goes on in the background: an & at the end of a line, which is no part of &&, >& or |&. */
-const background = /[^&>|\s][ \t]*&[ \t]*(?:#.*)?$/m;
-
 function headOf(job: Map_, names: Names): Partial<JobSpec> {
   const timeout = minutes(job["timeout-minutes"]);
   const flag = job["continue-on-error"];
@@ -236,6 +249,7 @@ function headOf(job: Map_, names: Names): Partial<JobSpec> {
   return {
     ...(needs.length > 0 && { needs }),
     ...(job.if !== undefined && { if: translateCondition(job.if, names) }),
+    ...(job.concurrency !== undefined && { concurrency: translated(job.concurrency, names) }),
     ...(timeout !== undefined && job.uses === undefined && { timeout }),
     ...(flag !== undefined && { "continue-on-error": typeof flag === "string" ? translateText(flag, names) : flag }),
   };
@@ -249,14 +263,31 @@ function runDefaults(of: Map_): StepsAround["defaults"] {
   };
 }
 
-/** A matrix with its expressions in our words. */
-function matrixOf(matrix: unknown, place: Parameters<typeof withoutLeft>[1], names: Names): unknown {
-  const translate = (value: unknown): unknown => {
-    if (typeof value === "string") return translateText(value, names);
-    if (Array.isArray(value)) return value.map(translate);
-    return isMap(value)
-      ? Object.fromEntries(Object.entries(value).map(([key, member]) => [key, translate(member)]))
-      : value;
+/** Any value with its expressions in our words. */
+function translated(value: unknown, names: Names): unknown {
+  if (typeof value === "string") return translateText(value, names, undefined, "output");
+  if (Array.isArray(value)) return value.map((item) => translated(item, names));
+  return isMap(value)
+    ? Object.fromEntries(Object.entries(value).map(([key, member]) => [key, translated(member, names)]))
+    : value;
+}
+
+/** `container` and `services` of a job. */
+function containersOf({ container, services }: Map_, names: Names, { isLocal }: Surroundings): Partial<JobSpec> {
+  const all = membersOf(services).map(([id, service]) => [id, translated(heeded("service", service), names)]);
+  return {
+    ...(container !== undefined &&
+      !isLocal && { container: translated(isMap(container) ? container.image : container, names) }),
+    ...(all.length > 0 && { services: Object.fromEntries(all) }),
   };
-  return translate(isMap(matrix) ? withoutLeft(matrix, place) : matrix);
+}
+
+/** A run that the clock starts takes the newest commit, and not the one of today. */
+function scheduleOf(on: unknown, declared: object): Map_[] {
+  const entries = isMap(on) && Array.isArray(on.schedule) ? on.schedule.filter(isMap) : [];
+  const which = (cron: unknown) => ("github_event_schedule" in declared ? { github_event_schedule: cron } : {});
+  return entries.map((entry) => ({
+    ...entry,
+    inputs: { github_event_name: "schedule", github_sha: "", ...which(entry.cron) },
+  }));
 }

@@ -10,6 +10,7 @@ import type { CompiledWork, StepKind } from "./kind.ts";
 /** A step with `uses`: the steps of an Action. */
 export const actionStep: StepKind<ActionWork> = {
   foreign: {
+    "working-directory": "Write it at a step with run.",
     shell: "The steps of the Action, or nobody, run a script here; leave it out.",
     retry: "Write it at the job, or at the steps of the Action; a gate does not fail.",
   },

@@ -11,6 +11,7 @@ import type { CompiledWork, StepKind } from "./kind.ts";
 /** A step with `suspend`: it waits for a Resume. */
 export const gateStep: StepKind<GateWork> = {
   foreign: {
+    "working-directory": "Write it at a step with run.",
     shell: "The steps of the Action, or nobody, run a script here; leave it out.",
     with: "Set variables with env; with hands values to an Action.",
     env: "Leave it out: a gate runs no program.",

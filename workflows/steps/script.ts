@@ -1,11 +1,11 @@
+import type { StepSpec } from "#api/kinds/job.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { compileTemplate } from "../expressions/compile.ts";
-import type { StepScopes } from "../expressions/scopes.ts";
 import { type FieldError, listOf, under } from "../field-error.ts";
 import type { ScriptWork, Shell } from "../plan.ts";
 import { compileScript } from "../script/compile-script.ts";
-import { type Language, languageOf } from "../script/language.ts";
-import type { CompiledWork, StepKind } from "./kind.ts";
+import { languageOf } from "../script/language.ts";
+import type { Around, CompiledWork, StepKind } from "./kind.ts";
 
 /** Names of `shell`. */
 export const shells = ["bash", "sh", "python", "node"] as const satisfies readonly Shell[];
@@ -16,18 +16,19 @@ export const scriptStep: StepKind<ScriptWork> = {
     with: "Set variables with env; with hands values to an Action.",
   },
   node: "Step",
-  compile: ({ run = "", shell }, { scopes, path, runtime }) => compileRun(run, shell, scopes, path, runtime),
-  templates: ({ run }) => [run],
+  compile(spec, around) {
+    const { work, errors } = compileRun(spec, around);
+    const written = spec["working-directory"];
+    if (written === undefined) return { work, errors };
+    const directory = compileTemplate(written, around.scopes.rest, under(around.path, "working-directory"));
+    return { work: { ...work, directory: directory.template }, errors: [...errors, ...directory.errors] };
+  },
+  templates: ({ run, directory }) => (directory === undefined ? [run] : [run, directory]),
   steps: () => [],
 };
 
-function compileRun(
-  text: string,
-  shell: string | undefined,
-  scopes: Pick<StepScopes, "rest">,
-  step: string,
-  runtime: Language | undefined,
-): CompiledWork<ScriptWork> {
+function compileRun({ run: text = "", shell }: StepSpec, around: Around): CompiledWork<ScriptWork> {
+  const { path: step, scopes, runtime } = around;
   const path = under(step, "run");
   const known = shells.find((name) => name === shell);
   const errors: FieldError[] = [];

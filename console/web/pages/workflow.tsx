@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { StartRequest } from "#console/protocol.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { useRights } from "../live/rights.ts";
 import { listPath, runPath, withQuery } from "../model/paths.ts";
@@ -25,7 +26,7 @@ export function WorkflowPage({ namespace, name }: Place) {
             <span>{Object.keys(spec.jobs).join(", ")}</span>
             <a href={withQuery(listPath(namespace, "workflowruns"), { q: name })}>Its runs</a>
           </p>
-          <Start key={metadata.uid} namespace={namespace} name={name} inputs={spec.inputs} />
+          <Start key={metadata.uid} namespace={namespace} name={name} inputs={plainTriggers(spec).inputs} />
           <Behind
             resource="workflows"
             namespace={namespace}

@@ -1,4 +1,5 @@
 import type { Workflow } from "#api/kinds/workflow.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { objectPath } from "../model/paths.ts";
 import { ObjectList } from "../parts/object-list.tsx";
 import type { Column } from "../parts/table.tsx";
@@ -11,7 +12,7 @@ const columns: readonly Column<Workflow>[] = [
     cell: ({ metadata: { namespace, name } }) => <a href={objectPath("workflows", namespace, name)}>{name}</a>,
   },
   { title: "Jobs", cell: ({ spec }) => Object.keys(spec.jobs).length },
-  { title: "Inputs", wide: true, cell: ({ spec }) => Object.keys(spec.inputs ?? {}).join(", ") },
+  { title: "Inputs", wide: true, cell: ({ spec }) => Object.keys(plainTriggers(spec).inputs).join(", ") },
   { title: "Created", cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
 

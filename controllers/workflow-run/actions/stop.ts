@@ -15,7 +15,9 @@ export function stop(action: WorkflowAction, context: ApplyContext): Verdict {
   const verb = action.spec.action === "Terminate" ? "Terminate" : "Stop";
   const type = verb === "Terminate" ? "TERMINATE" : "STOP";
   const why = `${words[verb]} by WorkflowAction ${action.metadata.name}${message ? `: ${message}` : ""}`;
-  const { snapshot, changed } = step(workflowRunMachine, context.snapshot, { type, message: why, now: context.now });
+  const asked = { type, message: why, now: context.now } as const;
+  const event = context.withOutputs?.(asked, context.snapshot.context.status) ?? asked;
+  const { snapshot, changed } = step(workflowRunMachine, context.snapshot, event);
   const { name } = context.run.metadata;
   if (changed) return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} is ${words[verb]}` };
   const { shutdown = verb } = snapshot.context.status;

@@ -1,6 +1,6 @@
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { ActionFailureReason } from "#machines/workflow-action.ts";
-import type { WorkflowRunSnapshot } from "#machines/workflow-run.ts";
+import type { WorkflowRunEvent, WorkflowRunSnapshot } from "#machines/workflow-run.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
 
 /** What an action is applied to. */
@@ -18,6 +18,8 @@ export interface ApplyContext {
   waitingBelow(): readonly string[];
   /** UIDs of the child Runs that exist. */
   readonly runUids: ReadonlySet<string>;
+  /** Gives an event by which the run may end the outputs that it has by now. */
+  withOutputs?(event: WorkflowRunEvent, status: Pick<WorkflowRunStatus, "jobs">): WorkflowRunEvent;
   /** Takes so many bytes of the status, if they are there. */
   room(bytes: number): boolean;
   /** Milliseconds since the epoch. */

@@ -1,13 +1,12 @@
 import type { Run } from "#api/kinds/run.ts";
 import { type JobStatus, maxJobArtifacts, type StepStatus } from "#api/kinds/workflow-run.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
-import { clip } from "#api/text.ts";
 import { timestamp } from "#api/time.ts";
 import { noStepEnded } from "#machines/derive.ts";
 import type { StepEvent } from "#machines/step.ts";
 import { cannotStartReasons, hasNamesLeft, type RunEnd } from "#machines/step-status.ts";
 import type { StepPlan } from "#workflows/plan.ts";
-import { type Budget, bytesOf, shortMessage } from "../budget.ts";
+import { type Budget, bytesOf } from "../budget.ts";
 import { buildRun, runNameOf } from "../build-run.ts";
 import { holds } from "../conditions.ts";
 import { type JobContext, whyGone, workspaceOf } from "../job-context.ts";
@@ -72,7 +71,8 @@ export function observeRun(input: StepContext, step: StepStatus): StepEvent | un
   if (found.kind === "absent") {
     // Nothing new begins in a job that ends: a Run that was ordered, and is not there, is not wanted any more.
     if (isEnding && step.phase === "Running") return { type: "CANCEL" };
-    if (refusal !== undefined && step.phase === "Running") return { type: "RUN_REFUSED", message: refusal, now };
+    if (refusal !== undefined && step.phase === "Running")
+      return { type: "RUN_REFUSED", message: input.budget.fit(refusal), now };
     return { type: "RUN_MISSING", now };
   }
   const run = found.object;
@@ -145,9 +145,7 @@ interface Left {
 function leftBy(run: Run, input: StepContext): Left {
   const { budget } = input;
   const { metadata, status } = run;
-  const whole = clip(wordsOf(run, input) ?? `Run ${metadata.name} ended as ${status?.phase}`);
-  const more = bytesOf(whole) - shortMessage;
-  const message = more <= 0 || budget.take(more) ? whole : clip(whole, shortMessage);
+  const message = budget.fit(wordsOf(run, input) ?? `Run ${metadata.name} ended as ${status?.phase}`);
   const { outputs } = status ?? {};
   if (outputs === undefined) return { message };
   if (budget.takeOutputs(outputs)) return { outputs, message };

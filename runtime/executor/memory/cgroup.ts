@@ -21,10 +21,10 @@ const sumOf = (text: string, lines: RegExp) => text.matchAll(lines).reduce((sum,
 
 /** What the kernel cannot take back, and the limit: without one that of the machine. */
 export function usageOf(cgroup: string): { readonly used: number; readonly limit: number } {
-  const used = sumOf(
-    textOf(`${cgroup}/memory.stat`),
-    /^(?:anon|shmem|sock|kernel_stack|pagetables|slab_unreclaimable) (\d+)$/gm,
-  );
+  const stat = textOf(`${cgroup}/memory.stat`);
+  // Linux has the line `kernel` since 5.18.
+  const ofKernel = sumOf(stat, /^kernel (\d+)$/gm) - sumOf(stat, /^slab_reclaimable (\d+)$/gm);
+  const used = sumOf(stat, /^(?:anon|shmem|sock) (\d+)$/gm) + Math.max(0, ofKernel);
   const limit = Number(textOf(`${cgroup}/memory.max`)) || sumOf(textOf("/proc/meminfo"), /^MemTotal:\s*(\d+)/gm) * 1024;
   return { used, limit };
 }

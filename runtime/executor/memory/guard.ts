@@ -6,7 +6,7 @@ import type { Cancel, Clock } from "#kube/ports.ts";
 import { membersOf } from "#runtime/executor/kill.ts";
 import type { Processes } from "#runtime/executor/proc-scan.ts";
 import { executionKey } from "#runtime/executor-client.ts";
-import type { Memory } from "./port.ts";
+import { type Memory, reserveOf } from "./port.ts";
 
 export interface GuardWorld {
   readonly clock: Clock;
@@ -18,11 +18,8 @@ export interface GuardWorld {
   note(runUid: string): void;
 }
 
-const mebibyte = 2 ** 20;
-/** What is kept free: a sixteenth of the limit, and at most this. */
-const maxReserve = 64 * mebibyte;
 /** Bytes that a program is taken to fill in a millisecond: the next look comes before the rest can be gone. */
-const fillRate = 4 * mebibyte;
+const fillRate = 4 * 2 ** 20;
 const [soonestMs, latestMs] = [5, 1000];
 /** So long the memory of what was killed may take to come back before another one is. */
 const releaseMs = 1000;
@@ -48,7 +45,7 @@ export function guardedMemory(world: GuardWorld): Memory {
 
   function look(): void {
     const { used, limit } = world.usage();
-    const reserve = Math.min(limit / 16, maxReserve);
+    const reserve = reserveOf(limit);
     const room = limit - reserve - used;
     if (Math.abs(used - noted.used) > reserve) {
       const runUid = used > limit / 2 ? (largest()?.runUid ?? "") : "";

@@ -1,8 +1,8 @@
 /** Adapter: a cgroup for each execution, in a container that may write its own. The kernel then ends the greedy one, whole and alone. */
 import { mkdirSync, rmdirSync, writeFileSync } from "node:fs";
-import { textOf } from "./cgroup.ts";
+import { textOf, usageOf } from "./cgroup.ts";
 import { countedMemory, countIn } from "./oom.ts";
-import type { Memory } from "./port.ts";
+import { type Memory, reserveOf } from "./port.ts";
 
 function succeeds(work: () => void): boolean {
   try {
@@ -19,11 +19,17 @@ const move = (pid: number | string, cgroup: string) =>
 /** Divides the cgroup of the container; undefined where that is not allowed. */
 export function ownCgroups(root: string): Memory | undefined {
   const home = `${root}/executor`;
+  const runs = `${root}/runs`;
   const isDivided = succeeds(() => {
     mkdirSync(home);
     // A cgroup has either processes or children with controllers.
     for (const pid of textOf(`${root}/cgroup.procs`).split("\n").filter(Boolean)) move(pid, home);
     writeFileSync(`${root}/cgroup.subtree_control`, "+memory");
+    mkdirSync(runs);
+    writeFileSync(`${runs}/cgroup.subtree_control`, "+memory");
+    // The kernel looks for the largest process where the limit is met: among many small ones that would be the executor.
+    const { used, limit } = usageOf(root);
+    writeFileSync(`${runs}/memory.max`, `${limit - used - reserveOf(limit)}`);
     writeFileSync(`${root}/memory.oom.group`, "0");
   });
   if (!isDivided) return undefined;
@@ -33,7 +39,7 @@ export function ownCgroups(root: string): Memory | undefined {
   let made = 0;
   return {
     open(id) {
-      const own = `${root}/run-${made++}`;
+      const own = `${runs}/${made++}`;
       const atHome = shared.open(id);
       succeeds(() => {
         mkdirSync(own);

@@ -14,3 +14,6 @@ export interface Memory {
   open(id: ExecutionId): MemoryAccount;
   stop?(): void;
 }
+
+/** Bytes of a limit that executions do not get: a sixteenth, and at most 64 MiB. */
+export const reserveOf = (limit: number): number => Math.min(Math.floor(limit / 16), 64 * 2 ** 20);

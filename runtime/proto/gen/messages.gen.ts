@@ -34,6 +34,7 @@ export interface ExecuteRequest {
   readonly input: boolean;
   readonly terminal?: Terminal | undefined;
   readonly backgroundOwner: string;
+  readonly pathPrefix: string;
 }
 
 export interface Terminal {

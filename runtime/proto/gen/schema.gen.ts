@@ -17,6 +17,7 @@ export const schema: Schema = {
       {"number":11,"name":"input","type":"bool"},
       {"number":12,"name":"terminal","type":"message","of":"Terminal"},
       {"number":13,"name":"backgroundOwner","type":"string"},
+      {"number":14,"name":"pathPrefix","type":"string"},
     ],
     Terminal: [
       {"number":1,"name":"columns","type":"int32"},

@@ -13,6 +13,12 @@ interface Schema {
 /** Where a JSON schema may refuse or drop what an earlier one took. Rules in CEL are not compared. */
 export function narrowings(then: Schema, now: Schema | undefined, path: string): string[] {
   if (now === undefined) return [`${path} is gone`];
+  // Admission refused it, whatever it was; or the schema takes anything now.
+  if (
+    String(then.description).startsWith("Not supported") ||
+    (now.type === undefined && now["x-kubernetes-preserve-unknown-fields"])
+  )
+    return [];
   const own = Object.keys(now).filter((keyword) => isNarrower(keyword, then, now));
   const named = (["properties", "definitions"] as const).flatMap((group) =>
     Object.entries(then[group] ?? {}).flatMap(([name, one]) => narrowings(one, now[group]?.[name], `${path}.${name}`)),

@@ -1,5 +1,6 @@
 import type { AnyArrangements } from "./arranged.ts";
 import { attemptArrangements } from "./attempt.ts";
+import { concurrencyArrangements } from "./concurrency.ts";
 import { jobArrangements } from "./job.ts";
 import { jobMatrixArrangements } from "./job-matrix.ts";
 import { jobWorkflowArrangements } from "./job-workflow.ts";
@@ -15,6 +16,7 @@ import { workflowRunArrangements } from "./workflow-run.ts";
 const arrangements: Readonly<Record<string, AnyArrangements>> = {
   run: runArrangements,
   attempt: attemptArrangements,
+  concurrency: concurrencyArrangements,
   session: sessionArrangements,
   "persistent-workspace": persistentWorkspaceArrangements,
   "workflow-run": workflowRunArrangements,

@@ -204,7 +204,9 @@ const isKnown: Heed = (before, event) =>
   records(before).some(({ uid }) => (field(event, "uids") as readonly string[]).includes(uid));
 const recording = { RECORD_ACTIONS: true, FORGET_ACTIONS: isKnown } as const;
 
-const jobsDiffer: Heed = (before, event) => differs(before.jobs ?? {}, field(event, "jobs"));
+const jobsDiffer: Heed = (before, event) =>
+  differs(before.jobs ?? {}, field(event, "jobs")) ||
+  differs(before.concurrency ?? [], field(event, "concurrency") ?? []);
 const allJobsEnded = (before: Status) => jobsOf(before).every(hasEnded);
 const places = (before: Status) => condition(before, "WorkspaceReady");
 

@@ -43,7 +43,7 @@ export function workflowRules(world: World, report: Report): Rule {
     for (const [id, job] of jobs) {
       checkJob(`${subject} job ${id}`, job, old?.status?.jobs?.[id]);
       const { needs = [], if: condition } = spec.jobs?.[id] ?? {};
-      const open = needs.filter((need) => {
+      const open = [needs].flat().filter((need) => {
         const phase = status.jobs?.[need]?.phase;
         return condition === undefined ? phase !== "Succeeded" : !hasEnded(phase);
       });

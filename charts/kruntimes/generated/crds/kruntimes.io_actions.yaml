@@ -123,22 +123,22 @@ spec:
                   type: array
                   minItems: 1
                   maxItems: 128
-                  x-kubernetes-list-type: map
-                  x-kubernetes-list-map-keys:
-                    - name
+                  x-kubernetes-list-type: atomic
                   items:
                     type: object
                     x-kubernetes-validations:
                       - rule: "(has(self.run) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.suspend) ? 1 : 0) == 1"
                         message: exactly one of run, uses and suspend must be set
-                    required:
-                      - name
                     properties:
-                      name:
-                        description: Name of the step in its job.
+                      id:
+                        description: What the step is known by in its job.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
                         maxLength: 63
+                      name:
+                        description: "Without `id`, what the step is known by: this, without spaces."
+                        type: string
+                        maxLength: 256
                       if:
                         description: Runs only if this expression holds.
                         x-kubernetes-preserve-unknown-fields: true
@@ -203,6 +203,10 @@ spec:
                         description: Shell of `run`.
                         type: string
                         maxLength: 63
+                      working-directory:
+                        description: Where scripts run, from the directory of the job; may have expressions.
+                        type: string
+                        maxLength: 1024
                       uses:
                         description: Action to run.
                         type: string
@@ -250,15 +254,11 @@ spec:
                                   items:
                                     type: string
                                     maxLength: 8192
-                      id:
-                        description: Not supported; refused at creation.
-                        x-kubernetes-preserve-unknown-fields: true
-                      working-directory:
-                        description: Not supported; refused at creation.
-                        x-kubernetes-preserve-unknown-fields: true
                       timeout-minutes:
-                        description: Not supported; refused at creation.
-                        x-kubernetes-preserve-unknown-fields: true
+                        description: "`timeout`, in minutes."
+                        type: number
+                        minimum: 0
+                        maximum: 525600
                 runs:
                   description: Not supported; refused at creation.
                   x-kubernetes-preserve-unknown-fields: true

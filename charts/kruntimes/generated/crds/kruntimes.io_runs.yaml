@@ -222,6 +222,11 @@ spec:
                           pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                           minLength: 1
                           maxLength: 4096
+                        workingDir:
+                          description: Where the program starts, from the directory of the Run.
+                          type: string
+                          minLength: 1
+                          maxLength: 4096
                         args:
                           description: Arguments of the script, or the command itself when there is no source.
                           type: array

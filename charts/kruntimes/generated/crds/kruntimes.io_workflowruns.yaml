@@ -148,13 +148,8 @@ spec:
                         minLength: 1
                         maxLength: 1024
                       needs:
-                        description: Jobs that must succeed first.
-                        type: array
-                        maxItems: 64
-                        x-kubernetes-list-type: atomic
-                        items:
-                          type: string
-                          maxLength: 63
+                        description: "Jobs that must succeed first: one id, or a list."
+                        x-kubernetes-preserve-unknown-fields: true
                       if:
                         description: Runs only if this expression holds.
                         x-kubernetes-preserve-unknown-fields: true
@@ -215,22 +210,22 @@ spec:
                         type: array
                         minItems: 1
                         maxItems: 128
-                        x-kubernetes-list-type: map
-                        x-kubernetes-list-map-keys:
-                          - name
+                        x-kubernetes-list-type: atomic
                         items:
                           type: object
                           x-kubernetes-validations:
                             - rule: "(has(self.run) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.suspend) ? 1 : 0) == 1"
                               message: exactly one of run, uses and suspend must be set
-                          required:
-                            - name
                           properties:
-                            name:
-                              description: Name of the step in its job.
+                            id:
+                              description: What the step is known by in its job.
                               type: string
                               pattern: ^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
                               maxLength: 63
+                            name:
+                              description: "Without `id`, what the step is known by: this, without spaces."
+                              type: string
+                              maxLength: 256
                             if:
                               description: Runs only if this expression holds.
                               x-kubernetes-preserve-unknown-fields: true
@@ -295,6 +290,10 @@ spec:
                               description: Shell of `run`.
                               type: string
                               maxLength: 63
+                            working-directory:
+                              description: Where scripts run, from the directory of the job; may have expressions.
+                              type: string
+                              maxLength: 1024
                             uses:
                               description: Action to run.
                               type: string
@@ -342,15 +341,11 @@ spec:
                                         items:
                                           type: string
                                           maxLength: 8192
-                            id:
-                              description: Not supported; refused at creation.
-                              x-kubernetes-preserve-unknown-fields: true
-                            working-directory:
-                              description: Not supported; refused at creation.
-                              x-kubernetes-preserve-unknown-fields: true
                             timeout-minutes:
-                              description: Not supported; refused at creation.
-                              x-kubernetes-preserve-unknown-fields: true
+                              description: "`timeout`, in minutes."
+                              type: number
+                              minimum: 0
+                              maximum: 525600
                       uses:
                         description: Reusable Workflow that is the job.
                         type: string
@@ -363,14 +358,18 @@ spec:
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
                       name:
-                        description: Not supported; refused at creation.
-                        x-kubernetes-preserve-unknown-fields: true
+                        description: What the job is for, for who reads it.
+                        type: string
+                        maxLength: 256
                       container:
-                        description: Not supported; refused at creation.
+                        description: "An image, or `{image, env}`: the job runs on the Runtime that is named like it."
                         x-kubernetes-preserve-unknown-fields: true
                       services:
-                        description: Not supported; refused at creation.
-                        x-kubernetes-preserve-unknown-fields: true
+                        description: "Servers that live as long as the job: `{image, env, ports, options}`."
+                        type: object
+                        maxProperties: 16
+                        additionalProperties:
+                          x-kubernetes-preserve-unknown-fields: true
                       snapshot:
                         description: Not supported; refused at creation.
                         x-kubernetes-preserve-unknown-fields: true
@@ -378,20 +377,37 @@ spec:
                         description: Not supported; refused at creation.
                         x-kubernetes-preserve-unknown-fields: true
                       concurrency:
-                        description: Not supported; refused at creation.
+                        description: "A group of which one runs at a time: its name, or `{group, cancel-in-progress}`."
                         x-kubernetes-preserve-unknown-fields: true
                       environment:
                         description: Not supported; refused at creation.
                         x-kubernetes-preserve-unknown-fields: true
                       defaults:
-                        description: Not supported; refused at creation.
-                        x-kubernetes-preserve-unknown-fields: true
+                        description: What holds for steps that do not say it themselves.
+                        type: object
+                        required:
+                          - run
+                        properties:
+                          run:
+                            description: Of steps with `run`.
+                            type: object
+                            properties:
+                              shell:
+                                description: Shell of `run`.
+                                type: string
+                                maxLength: 63
+                              working-directory:
+                                description: Where scripts run, from the directory of the job; may have expressions.
+                                type: string
+                                maxLength: 1024
                       secrets:
                         description: Not supported; refused at creation.
                         x-kubernetes-preserve-unknown-fields: true
                       timeout-minutes:
-                        description: Not supported; refused at creation.
-                        x-kubernetes-preserve-unknown-fields: true
+                        description: "`timeout`, in minutes."
+                        type: number
+                        minimum: 0
+                        maximum: 525600
                 parallelism:
                   description: Jobs at a time.
                   type: integer
@@ -446,6 +462,49 @@ spec:
                   description: A sentence for people.
                   type: string
                   maxLength: 4096
+                displayName:
+                  description: "`run-name` or `name` of the Workflow."
+                  type: string
+                  maxLength: 256
+                concurrency:
+                  description: The run and its jobs, while they are in a concurrency group.
+                  type: array
+                  maxItems: 321
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - phase
+                      - group
+                      - joinTime
+                    properties:
+                      phase:
+                        description: Where it is in its group.
+                        type: string
+                        enum:
+                          - Pending
+                          - InProgress
+                          - Cancelling
+                          - Cancelled
+                      job:
+                        description: The job; absent for the run as a whole.
+                        type: string
+                        maxLength: 72
+                      group:
+                        description: Name of the group in the namespace, in lower case.
+                        type: string
+                        maxLength: 256
+                      cancelInProgress:
+                        description: What is in progress before it has to end.
+                        type: boolean
+                      joinTime:
+                        description: When it asked for its turn.
+                        type: string
+                        format: date-time
+                      message:
+                        description: A sentence for people.
+                        type: string
+                        maxLength: 4096
                 suspended:
                   description: Nothing new is started.
                   type: boolean

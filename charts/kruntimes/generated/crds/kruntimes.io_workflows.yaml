@@ -137,13 +137,8 @@ spec:
                         minLength: 1
                         maxLength: 1024
                       needs:
-                        description: Jobs that must succeed first.
-                        type: array
-                        maxItems: 64
-                        x-kubernetes-list-type: atomic
-                        items:
-                          type: string
-                          maxLength: 63
+                        description: "Jobs that must succeed first: one id, or a list."
+                        x-kubernetes-preserve-unknown-fields: true
                       if:
                         description: Runs only if this expression holds.
                         x-kubernetes-preserve-unknown-fields: true
@@ -204,22 +199,22 @@ spec:
                         type: array
                         minItems: 1
                         maxItems: 128
-                        x-kubernetes-list-type: map
-                        x-kubernetes-list-map-keys:
-                          - name
+                        x-kubernetes-list-type: atomic
                         items:
                           type: object
                           x-kubernetes-validations:
                             - rule: "(has(self.run) ? 1 : 0) + (has(self.uses) ? 1 : 0) + (has(self.suspend) ? 1 : 0) == 1"
                               message: exactly one of run, uses and suspend must be set
-                          required:
-                            - name
                           properties:
-                            name:
-                              description: Name of the step in its job.
+                            id:
+                              description: What the step is known by in its job.
                               type: string
                               pattern: ^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
                               maxLength: 63
+                            name:
+                              description: "Without `id`, what the step is known by: this, without spaces."
+                              type: string
+                              maxLength: 256
                             if:
                               description: Runs only if this expression holds.
                               x-kubernetes-preserve-unknown-fields: true
@@ -284,6 +279,10 @@ spec:
                               description: Shell of `run`.
                               type: string
                               maxLength: 63
+                            working-directory:
+                              description: Where scripts run, from the directory of the job; may have expressions.
+                              type: string
+                              maxLength: 1024
                             uses:
                               description: Action to run.
                               type: string
@@ -331,15 +330,11 @@ spec:
                                         items:
                                           type: string
                                           maxLength: 8192
-                            id:
-                              description: Not supported; refused at creation.
-                              x-kubernetes-preserve-unknown-fields: true
-                            working-directory:
-                              description: Not supported; refused at creation.
-                              x-kubernetes-preserve-unknown-fields: true
                             timeout-minutes:
-                              description: Not supported; refused at creation.
-                              x-kubernetes-preserve-unknown-fields: true
+                              description: "`timeout`, in minutes."
+                              type: number
+                              minimum: 0
+                              maximum: 525600
                       uses:
                         description: Reusable Workflow that is the job.
                         type: string
@@ -352,14 +347,18 @@ spec:
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
                       name:
-                        description: Not supported; refused at creation.
-                        x-kubernetes-preserve-unknown-fields: true
+                        description: What the job is for, for who reads it.
+                        type: string
+                        maxLength: 256
                       container:
-                        description: Not supported; refused at creation.
+                        description: "An image, or `{image, env}`: the job runs on the Runtime that is named like it."
                         x-kubernetes-preserve-unknown-fields: true
                       services:
-                        description: Not supported; refused at creation.
-                        x-kubernetes-preserve-unknown-fields: true
+                        description: "Servers that live as long as the job: `{image, env, ports, options}`."
+                        type: object
+                        maxProperties: 16
+                        additionalProperties:
+                          x-kubernetes-preserve-unknown-fields: true
                       snapshot:
                         description: Not supported; refused at creation.
                         x-kubernetes-preserve-unknown-fields: true
@@ -367,44 +366,78 @@ spec:
                         description: Not supported; refused at creation.
                         x-kubernetes-preserve-unknown-fields: true
                       concurrency:
-                        description: Not supported; refused at creation.
+                        description: "A group of which one runs at a time: its name, or `{group, cancel-in-progress}`."
                         x-kubernetes-preserve-unknown-fields: true
                       environment:
                         description: Not supported; refused at creation.
                         x-kubernetes-preserve-unknown-fields: true
                       defaults:
-                        description: Not supported; refused at creation.
-                        x-kubernetes-preserve-unknown-fields: true
+                        description: What holds for steps that do not say it themselves.
+                        type: object
+                        required:
+                          - run
+                        properties:
+                          run:
+                            description: Of steps with `run`.
+                            type: object
+                            properties:
+                              shell:
+                                description: Shell of `run`.
+                                type: string
+                                maxLength: 63
+                              working-directory:
+                                description: Where scripts run, from the directory of the job; may have expressions.
+                                type: string
+                                maxLength: 1024
                       secrets:
                         description: Not supported; refused at creation.
                         x-kubernetes-preserve-unknown-fields: true
                       timeout-minutes:
-                        description: Not supported; refused at creation.
-                        x-kubernetes-preserve-unknown-fields: true
+                        description: "`timeout`, in minutes."
+                        type: number
+                        minimum: 0
+                        maximum: 525600
                 "on":
-                  description: Not supported; refused at creation.
+                  description: "`schedule`, and the inputs of `workflow_dispatch` and `workflow_call`."
                   x-kubernetes-preserve-unknown-fields: true
                 "true":
-                  description: Not supported; refused at creation.
+                  description: The key `on` as YAML 1.1 reads it, and with it kubectl.
                   x-kubernetes-preserve-unknown-fields: true
                 name:
-                  description: Not supported; refused at creation.
-                  x-kubernetes-preserve-unknown-fields: true
+                  description: What its runs are shown as, without `run-name`.
+                  type: string
+                  maxLength: 256
                 description:
                   description: Not supported; refused at creation.
                   x-kubernetes-preserve-unknown-fields: true
                 run-name:
-                  description: Not supported; refused at creation.
-                  x-kubernetes-preserve-unknown-fields: true
+                  description: What a run is shown as; may have expressions.
+                  type: string
+                  maxLength: 1024
                 permissions:
                   description: Not supported; refused at creation.
                   x-kubernetes-preserve-unknown-fields: true
                 concurrency:
-                  description: Not supported; refused at creation.
+                  description: "A group of which one runs at a time: its name, or `{group, cancel-in-progress}`."
                   x-kubernetes-preserve-unknown-fields: true
                 defaults:
-                  description: Not supported; refused at creation.
-                  x-kubernetes-preserve-unknown-fields: true
+                  description: What holds for steps that do not say it themselves.
+                  type: object
+                  required:
+                    - run
+                  properties:
+                    run:
+                      description: Of steps with `run`.
+                      type: object
+                      properties:
+                        shell:
+                          description: Shell of `run`.
+                          type: string
+                          maxLength: 63
+                        working-directory:
+                          description: Where scripts run, from the directory of the job; may have expressions.
+                          type: string
+                          maxLength: 1024
             status:
               description: Whether it compiles.
               type: object
@@ -417,6 +450,10 @@ spec:
                   description: Number of jobs.
                   type: integer
                   minimum: 0
+                lastScheduleTime:
+                  description: The last time of `on.schedule` for which a run was started.
+                  type: string
+                  format: date-time
                 conditions:
                   description: Conditions for waiting and trouble.
                   type: array

@@ -1,0 +1,112 @@
+/** Gates in `krt local run`: whoever sits at the terminal answers them. */
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { workflowRuns, workflows } from "#api/resources.ts";
+import { printable } from "#client/text.ts";
+import { ActionError, type ActionRequest, performAction } from "#client/workflows/action-request.ts";
+import { createInformer } from "#kube/informer.ts";
+import { asError } from "#kube/outcome.ts";
+import type { Logger } from "#kube/ports.ts";
+import type { Cluster } from "#local/cluster.ts";
+import { plainJobs } from "#workflows/plain/jobs.ts";
+import type { Environment } from "../environment.ts";
+import type { Display } from "../progress/display.ts";
+
+interface Gate {
+  readonly run: WorkflowRun;
+  readonly job: string;
+  readonly step: string;
+  readonly message: string;
+}
+
+interface Around {
+  readonly cluster: Pick<Cluster, "client" | "kubeconfig">;
+  readonly display: Display;
+  readonly env: Environment;
+  readonly logger: Logger;
+}
+
+/** Those that wait, by what tells each from all others. */
+function gatesOf(run: WorkflowRun | undefined): Map<string, Gate> {
+  const all = Object.entries(run?.status?.jobs ?? {}).flatMap(([job, { steps = [], attempt }]) =>
+    steps.flatMap(({ name: step, phase, message = "" }) =>
+      run && phase === "Suspended"
+        ? [[`${run.metadata.uid}/${job}/${attempt}/${step}`, { run, job, step, message }] as const]
+        : [],
+    ),
+  );
+  return new Map(all);
+}
+
+/** Asks about one gate after the other until the signal is aborted. A question goes away when its gate waits no longer. */
+export function answerGates(around: Around, signal: AbortSignal): void {
+  const { cluster, display, env, logger } = around;
+  const informer = createInformer(cluster.client, workflowRuns, { clock: env.clock, random: env.random, logger });
+  const asked = new Map<string, AbortController>();
+  let turn = Promise.resolve();
+  informer.onChange((old, next) => {
+    const waiting = gatesOf(next);
+    for (const key of gatesOf(old).keys()) if (!waiting.has(key)) asked.get(key)?.abort();
+    for (const [key, gate] of waiting) {
+      if (asked.has(key)) continue;
+      const over = new AbortController();
+      asked.set(key, over);
+      turn = turn
+        .then(() => answer(gate, around, AbortSignal.any([signal, over.signal])))
+        .catch((error) => display.note(asError(error).message));
+    }
+  });
+  informer.start(signal);
+}
+
+async function answer(gate: Gate, around: Around, signal: AbortSignal): Promise<void> {
+  const { cluster, display, env } = around;
+  const { name, namespace = "" } = gate.run.metadata;
+  while (!signal.aborted) {
+    display.hold(true);
+    const request = await question(gate, around, signal).finally(() => display.hold(false));
+    if (signal.aborted) return;
+    if (request === undefined) {
+      const command = `${env.invokedAs} workflow resume ${name} -n ${namespace} --kubeconfig ${cluster.kubeconfig}`;
+      return display.note(`${gate.job}/${gate.step} waits; without a terminal here: ${command}`);
+    }
+    try {
+      return void (await performAction(
+        { name, namespace, ...request },
+        { ...env, client: cluster.client },
+        { signal },
+      ));
+    } catch (error) {
+      if (signal.aborted) return;
+      if (!(error instanceof ActionError && error.reason === "InvalidOutputParameters")) throw error;
+      display.note(error.message);
+    }
+  }
+}
+
+async function question(
+  { run, job, step, message }: Gate,
+  { cluster, env }: Around,
+  signal: AbortSignal,
+): Promise<Pick<ActionRequest, "action" | "parameters"> | undefined> {
+  const nodeFieldSelector = `name=${job}/${step}`;
+  let word: string | undefined = "";
+  while (word !== undefined && !/^\s*[yn]/i.test(word))
+    word = await env.ask(`${job}/${step}: ${printable(message)}. Go on? [y/n] `, signal);
+  if (word === undefined) return undefined;
+  if (/^\s*n/i.test(word)) return { action: "Stop", parameters: { stop: { nodeFieldSelector } } };
+  const used = { name: run.spec.workflowRef?.name ?? "", namespace: run.metadata.namespace };
+  const jobs = plainJobs({ jobs: run.spec.jobs ?? (await cluster.client.of(workflows).get(used)).spec.jobs });
+  const { outputs = {} } = jobs[job.split(".")[0] ?? ""]?.steps?.find(({ name }) => name === step)?.suspend ?? {};
+  const outputParameters: Record<string, string> = {};
+  for (const [name, output] of Object.entries(outputs)) {
+    const hints = [
+      output.description,
+      output.options?.join(" or "),
+      output.default && `default ${output.default}`,
+    ].filter(Boolean);
+    const value = await env.ask(printable(`  ${name}${hints.length > 0 ? ` (${hints.join("; ")})` : ""}: `), signal);
+    if (value === undefined) return undefined;
+    if (value !== "") outputParameters[name] = value;
+  }
+  return { action: "Resume", parameters: { resume: { nodeFieldSelector, outputParameters } } };
+}

@@ -1,0 +1,34 @@
+import type { TreeNode } from "./tree-model.ts";
+
+/** Without the messages that only repeat why a part failed: that stands at the part. */
+export function saidOnce(node: TreeNode): TreeNode {
+  const children = node.children.map(saidOnce);
+  const repeats =
+    children.some(({ phase }) => phase === "Failed") &&
+    /^\w+: (job|step|WorkflowRun) \S+ did not succeed/.test(node.message ?? "");
+  return { ...node, children, ...(repeats && { message: undefined }) };
+}
+
+/** What people look for, the most urgent first. */
+const urgent: readonly TreeNode["phase"][] = ["Failed", "Timeout", "Suspended", "Stopping", "Running"];
+
+/** With at most so many urgent children on each level, and one line for all others of a phase. */
+export function condensed(node: TreeNode, most: number): TreeNode {
+  const shown = new Set(
+    urgent.flatMap((phase) => node.children.filter((child) => child.phase === phase)).slice(0, most),
+  );
+  const others = Map.groupBy(
+    node.children.filter((child) => !shown.has(child)),
+    ({ phase }) => phase,
+  );
+  const bare = { durationMs: undefined, remarks: [], message: undefined, outputs: [], artifacts: [], children: [] };
+  const counts = [...others].map(([phase, [first, ...more]]) => ({
+    ...bare,
+    phase,
+    name: first && more.length === 0 ? first.name : `${more.length + 1} others`,
+  }));
+  return {
+    ...node,
+    children: [...node.children.filter((child) => shown.has(child)).map((child) => condensed(child, most)), ...counts],
+  };
+}

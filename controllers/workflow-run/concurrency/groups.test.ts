@@ -1,0 +1,114 @@
+import { expect, onTestFinished, test } from "vitest";
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { workflowActions, workflowRuns } from "#api/resources.ts";
+import { lackOf } from "#client/workflows/tree-model.ts";
+import { job, WorkflowStage } from "#test/model/arrangements/workflow-stage.ts";
+
+const namespace = "default";
+/** Takes so long, and needs no Pod. */
+const waits = (duration: string, more: JobSpec = {}) => job([{ suspend: { duration } }], more);
+
+async function world(ci: WorkflowSpec, more: Record<string, WorkflowSpec> = {}) {
+  const stage = new WorkflowStage({ spec: {}, workflows: { ci, ...more } }, () => "");
+  onTestFinished(() => stage.stop());
+  await stage.start();
+  const { plane } = stage;
+  const all = async () => (await plane.client.of(workflowRuns).list({ namespace })).items;
+  const create = (name: string, inputs = {}) =>
+    plane.create(workflowRuns, { metadata: { name, namespace }, spec: { workflowRef: { name: "ci" }, inputs } });
+  return {
+    plane,
+    all,
+    create,
+    async inTurn(...names: string[]) {
+      for (const name of names) await create(name).then(() => plane.elapse(1000));
+    },
+    /** How all runs end, and how many jobs were at work at once until then. */
+    async ends() {
+      let most = 0;
+      await plane.until(async () => {
+        const jobs = (await all()).flatMap(({ status }) => Object.values(status?.jobs ?? {}));
+        most = Math.max(most, jobs.filter(({ phase }) => phase === "Suspended").length);
+        return (await all()).every(
+          ({ status }) => status?.completionTime !== undefined && status.concurrency === undefined,
+        );
+      });
+      return [most, ...(await all()).map(({ status }) => status?.reason ?? status?.phase)];
+    },
+  };
+}
+
+const levels = [
+  ["run", "Stopped", (concurrency: unknown) => ({ concurrency, jobs: { a: waits("1m") } })],
+  ["job", "Superseded", (concurrency: unknown) => ({ jobs: { a: waits("1m", { concurrency }) } })],
+  [
+    "instance",
+    "Superseded",
+    (concurrency: unknown) => ({ jobs: { a: waits("1m", { concurrency, strategy: { matrix: { n: [1] } } }) } }),
+  ],
+] as const;
+
+test.each(levels)("of a group one %s is in progress, and the latest waits", async (_, reason, spec) => {
+  const { inTurn, ends, all } = await world(spec("g"));
+  await inTurn("a", "b", "c");
+  expect((await all()).map((run) => lackOf(run)?.message)).toEqual([
+    undefined,
+    undefined,
+    expect.stringContaining("WorkflowRun a is in progress"),
+  ]);
+  expect(await ends()).toEqual([1, "Succeeded", reason, "Succeeded"]);
+});
+
+test.each(levels)("cancel-in-progress ends the %s before", async (_, reason, spec) => {
+  const { inTurn, ends, all } = await world(spec({ group: "g", "cancel-in-progress": "${{ run.name == 'b' }}" }));
+  await inTurn("a", "b", "c");
+  expect(await ends()).toEqual([1, reason, "Succeeded", "Succeeded"]);
+  expect((await all())[0]?.status?.message).toContain("WorkflowRun b took its place");
+});
+
+test("runs that come at the same moment take turns by group, whatever its letter case", async () => {
+  const { create, ends } = await world({ inputs: { g: {} }, concurrency: "${{ inputs.g }}", jobs: { a: waits("1m") } });
+  await Promise.all([..."xXxXyYyYxy"].map((g, n) => create(`n${n}`, { g })));
+  const [most, ...all] = await ends();
+  expect([most, all.filter((end) => end === "Succeeded").length]).toEqual([2, 4]);
+});
+
+test("the next run waits until the one before has cleaned up; one that never began has nothing to clean up", async () => {
+  const jobs = { a: waits("1m"), b: waits("10s", { needs: "a", if: "always()" }) };
+  const { inTurn, ends, all } = await world({ concurrency: { group: "g", "cancel-in-progress": true }, jobs });
+  await inTurn("a", "b", "c");
+  expect(await ends()).toEqual([1, "Stopped", "Stopped", "Succeeded"]);
+  expect((await all()).map(({ status }) => status?.jobs?.b?.phase)).toEqual(["Succeeded", "Skipped", "Succeeded"]);
+});
+
+test("a run that is retried asks for its turn again", async () => {
+  const { inTurn, ends, plane } = await world({ concurrency: "g", jobs: { a: waits("1m") } });
+  await inTurn("a", "b", "c");
+  await plane.create(workflowActions, {
+    metadata: { name: "again", namespace },
+    spec: { workflowRef: { name: "b" }, action: "Retry" },
+  });
+  expect(await ends()).toEqual([1, "Succeeded", "Succeeded", "Stopped"]);
+});
+
+test("with max-parallel 1 the instances of a matrix go through one group in turn", async () => {
+  const { inTurn, ends } = await world({
+    jobs: { a: waits("1m", { concurrency: "g", strategy: { matrix: { n: [1, 2, 3, 4] }, "max-parallel": 1 } }) },
+  });
+  await inTurn("a");
+  expect(await ends()).toEqual([1, "Succeeded"]);
+});
+
+test.each([
+  [waits("1m", { concurrency: "g" }), "give it another group"],
+  [{ uses: "inner" }, "give it another group"],
+  [waits("1m", { concurrency: "${{ '' }}" }), "ExpressionFailed"],
+])("what would never get its turn fails: %j", async (a, why) => {
+  const { inTurn, all } = await world(
+    { concurrency: "g", jobs: { a } },
+    { inner: { concurrency: "g", jobs: { a: waits("1m") } } },
+  );
+  await inTurn("a");
+  expect((await all())[0]?.status).toMatchObject({ phase: "Failed", message: expect.stringContaining(why) });
+});

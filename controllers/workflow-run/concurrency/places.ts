@@ -1,0 +1,60 @@
+import type { ConcurrencyStatus, JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { timestamp } from "#api/time.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { concurrencyMachine, concurrencyStatus, restoreConcurrency } from "#machines/concurrency.ts";
+import { step } from "#machines/lib/settle.ts";
+import { type ContextValues, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
+import type { ConcurrencyPlan } from "#workflows/plan.ts";
+import { holds } from "../conditions.ts";
+import type { Turns } from "./groups.ts";
+
+/** Characters of the name of a group; the schema has the same. */
+const maxGroup = 256;
+
+/** The places of one run and its jobs in concurrency groups, during one pass. Nobody's turn comes before the place is stored. */
+export class Places {
+  readonly #all: Map<string | undefined, ConcurrencyStatus>;
+
+  constructor({ concurrency = [] }: WorkflowRunStatus, turns: Turns | undefined) {
+    const moved = concurrency.map((place) => {
+      const [event, snapshot] = [turns?.get(place.job), restoreConcurrency(place)];
+      return event && snapshot.can(event)
+        ? concurrencyStatus(step(concurrencyMachine, snapshot, event).snapshot)
+        : place;
+    });
+    this.#all = new Map(moved.map((place) => [place.job, place]));
+  }
+
+  /** @param job absent for the run itself */
+  of(job?: string): ConcurrencyStatus | undefined {
+    return this.#all.get(job);
+  }
+
+  /** Asks for a turn, unless that was done. Without a name of the group there will be none. */
+  join(job: string | undefined, plan: ConcurrencyPlan, values: ContextValues, now: number): void {
+    if (this.#all.has(job)) return;
+    const base = { ...(job !== undefined && { job }), joinTime: timestamp(now) };
+    const name = evaluateTemplate(plan.group, values);
+    const group = name.ok ? name.value.toLowerCase() : "";
+    if (group === "" || group.length > maxGroup) {
+      const message = `concurrency: ${name.ok ? `the name of a group has 1 to ${maxGroup} characters` : name.message}`;
+      this.#all.set(job, { ...base, phase: "Cancelled", group: "", message });
+      return;
+    }
+    const cancelInProgress = holds(plan.cancelInProgress, () => ({ ok: true, values }));
+    this.#all.set(job, { ...base, phase: "Pending", group, ...(cancelInProgress && { cancelInProgress }) });
+  }
+
+  /** Without those of jobs that have ended. */
+  left(jobs: Readonly<Record<string, JobStatus>>): ConcurrencyStatus[] {
+    return [...this.#all.values()].filter(({ job }) => job === undefined || !hasEnded(jobs[job]?.phase));
+  }
+}
+
+/** Whether nobody else of its group is in progress. */
+export const hasTurn = (place: ConcurrencyStatus | undefined): boolean =>
+  place?.phase === "InProgress" || place?.phase === "Cancelling";
+
+/** Why it has to end; undefined while it need not. */
+export const whySuperseded = (place: ConcurrencyStatus | undefined): string | undefined =>
+  place?.phase === "Cancelled" || place?.phase === "Cancelling" ? (place.message ?? "") : undefined;

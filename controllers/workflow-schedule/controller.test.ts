@@ -1,0 +1,47 @@
+import { expect, onTestFinished, test } from "vitest";
+import { workflowRuns, workflows } from "#api/resources.ts";
+import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
+import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
+import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { createWorkflowSchedule } from "./controller.ts";
+
+/** A Workflow for every minute whose runs take 100 s; answers the minutes that the runs are for, from 1, with their phases. */
+async function after(seconds: number, entry: object, awaySeconds = 0): Promise<string> {
+  const plane = new ControlPlane();
+  onTestFinished(() => plane.stop());
+  await plane.elapse(60_000 - (plane.clock.now() % 60_000));
+  const zero = plane.clock.now() / 60_000;
+  const jobs = { a: { "runs-on": "bash", steps: [{ suspend: { duration: "100s" } }] } };
+  const on = { schedule: [{ cron: "* * * * *", inputs: { n: "1" }, ...entry }] };
+  await plane.create(workflows, {
+    metadata: { name: "w", namespace: "default" },
+    spec: { on, jobs, inputs: { n: { required: true } } },
+  });
+  await plane.elapse(awaySeconds * 1000);
+  await plane.start((...deps) => [
+    createWorkflowTemplate(...deps),
+    createWorkflowSchedule(...deps),
+    createWorkflowRunController(...deps, { workspaceTtlSeconds: 1 }),
+  ]);
+  for (let passed = 0; passed < seconds; passed += 10) await plane.elapse(10_000);
+  const { items } = await plane.client.of(workflowRuns).list({});
+  return items
+    .map(({ metadata, status }) => `${Number(metadata.name.split("-")[1]) - zero} ${status?.phase}`)
+    .join(", ");
+}
+
+test.each([
+  [{}, "1 Succeeded, 2 Running, 3 Running"],
+  [{ concurrencyPolicy: "Forbid" }, "1 Succeeded, 2 Running"],
+  [{ concurrencyPolicy: "Forbid", startingDeadlineSeconds: 15 }, "1 Succeeded, 3 Running"],
+  [{ concurrencyPolicy: "Replace" }, "3 Running"],
+  [{ successfulJobsHistoryLimit: 0 }, "2 Running, 3 Running"],
+  [{ suspend: true }, ""],
+  [{ cron: "nonsense" }, ""],
+])("runs start by the clock: %j", async (entry, runs) => {
+  expect(await after(200, entry)).toBe(runs);
+});
+
+test("a controller that was away starts one run, for the last time", async () => {
+  expect(await after(10, {}, 86_420)).toBe("1440 Running");
+});

@@ -1,0 +1,66 @@
+/** What the steps of a job hand each other by files, as on a runner of GitHub Actions. */
+import { isReservedVariable } from "#api/environment.ts";
+import type { Run } from "#api/kinds/run.ts";
+import { annotations, labels } from "#api/labels.ts";
+import type { RunLayout } from "#files/layout.ts";
+import { type Files, isFilesError } from "#files/port.ts";
+import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import { parseOutputs } from "#runtime/outputs/parse.ts";
+
+/** The files of the job say something that cannot be done. No later step runs without the variables that it counts on. */
+export class StepFileError extends Error {
+  override readonly name = "StepFileError";
+}
+
+/** Within what Linux takes for one variable and for all (execve(2)). */
+const limits = { keys: 1024, valueBytes: 120 * 1024, totalBytes: 1024 * 1024 };
+
+export type StepVariables = Pick<ExecuteRequest, "env" | "platformEnv" | "pathPrefix">;
+
+/**
+ * The variables of a step: those of workflow and job, then what earlier steps wrote, then its own.
+ *
+ * @param env of its Run
+ * @throws StepFileError
+ */
+export async function stepVariables(
+  files: Files,
+  { metadata }: Run,
+  layout: RunLayout,
+  env: StepVariables["env"],
+): Promise<StepVariables> {
+  const { workspace, summary, outputs } = layout;
+  if (workspace === undefined) return { env };
+  const read = (path: string) =>
+    files.readFile(path, limits.totalBytes + 1).catch((error: Error) => {
+      if (isFilesError(error, "Missing")) return new Uint8Array();
+      throw new StepFileError(`${path} cannot be read: ${error.message}`);
+    });
+  const [written, directories] = await Promise.all([read(workspace.env), read(workspace.path)]);
+  const own = metadata.annotations?.[annotations.stepEnv]?.split(",") ?? [];
+  const { TMPDIR, ...handed } = Object.fromEntries(variablesIn(written).filter(([name]) => !own.includes(name)));
+  const both = {
+    ENV: workspace.env,
+    PATH: workspace.path,
+    STEP_SUMMARY: summary,
+    WORKSPACE: workspace.directory,
+    JOB: metadata.labels?.[labels.job]?.split(".")[0] ?? "",
+  };
+  const named = (prefix: string) =>
+    Object.fromEntries(Object.entries(both).map(([name, value]) => [prefix + name, value]));
+  return {
+    env: { CI: "true", GITHUB_OUTPUT: outputs, ...named("GITHUB_"), ...env, ...handed },
+    platformEnv: { ...named("KRUNTIME_"), ...(TMPDIR !== undefined && { TMPDIR }) },
+    pathPrefix: new TextDecoder().decode(directories).split(/\r?\n/).filter(Boolean).reverse().join(":"),
+  };
+}
+
+function variablesIn(file: Uint8Array): [string, string][] {
+  const refuse = (why: string) => new StepFileError(`an earlier step wrote to $KRUNTIME_ENV ($GITHUB_ENV): ${why}`);
+  // A broken line may be a part of a secret.
+  const parsed = parseOutputs(file, () => "...", limits);
+  if (!parsed.ok) throw refuse(parsed.message.replace(/^outputs /, ""));
+  const reserved = Object.keys(parsed.outputs).find((name) => name !== "TMPDIR" && isReservedVariable(name));
+  if (reserved !== undefined) throw refuse(`${reserved} is set by the platform; choose another name`);
+  return Object.entries(parsed.outputs);
+}

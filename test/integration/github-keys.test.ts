@@ -1,0 +1,106 @@
+/** What GitHub Actions has, in our own kinds. */
+import { existsSync } from "node:fs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
+import { krtHere, withInput } from "./support/krt-in-process.ts";
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await TestCluster.start();
+  await cluster.create(persistentVolumeClaims, claim);
+  await cluster.create(runtimes, bashRuntime({}, "debian-12-1"));
+});
+afterAll(() => cluster.stop());
+
+const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+const job = (steps: StepSpec[], more: JobSpec = {}): JobSpec => ({
+  container: "docker.io/debian:12.1",
+  steps,
+  ...more,
+});
+
+async function ended(name: string, jobs: Record<string, JobSpec>) {
+  await cluster.create(workflowRuns, workflowRun(name, jobs));
+  return (await cluster.workflowFinished(name)).status;
+}
+
+test.concurrent("steps hand each other variables and programs, and leave a summary", async () => {
+  const first = `mkdir bin; ln -s /bin/sh bin/own; echo "$PWD/bin" >> $KRUNTIME_PATH; printf 'A=file\\nB=file\\n' >> $GITHUB_ENV`;
+  const second = `own -c 'echo $A $B $CI \${PWD##*/}'; echo "# Done" > $GITHUB_STEP_SUMMARY; echo v=1 >> $GITHUB_OUTPUT`;
+  const steps = [
+    { name: "Set it up", run: first, "working-directory": "." },
+    { id: "it", run: second, env: { B: "step" } },
+  ];
+  const more = {
+    env: { A: "job" },
+    defaults: { run: { "working-directory": "bin" } },
+    outputs: { v: "${{ steps.it.outputs.v }}" },
+  };
+  expect((await ended("files", { a: job(steps, more) }))?.jobs?.a).toMatchObject({
+    outputs: { v: "1" },
+    steps: [{ name: "Set-it-up" }, {}],
+  });
+  expect(await krt("logs", "wfr/files")).toMatchObject({
+    out: "a/it | file step true bin\n",
+    err: "a/it * summary:\na/it * # Done\n",
+  });
+});
+
+test.concurrent("a server of one step is there for the next, may print, and ends with the job", async ({ expect }) => {
+  const server = "while echo alive; do touch beat; sleep 0.02; done & echo pid=$! >> $KRUNTIME_OUTPUTS";
+  const client = "for _ in 1 2; do rm beat; until [ -e beat ]; do sleep 0.02; done; done";
+  const status = await ended("server", { a: job([{ run: server }, { run: client, "timeout-minutes": 0.5 }]) });
+  expect(status?.phase).toBe("Succeeded");
+  await expect.poll(() => existsSync(`/proc/${status?.jobs?.a?.steps?.[0]?.outputs?.pid}/cwd`)).toBe(false);
+});
+
+test.concurrent.each([
+  ["broken", { run: "echo horse >> $KRUNTIME_ENV" }, /KRUNTIME_ENV.*line 1: "..." is neither/],
+  ["reserved", { run: "echo HOME=/ >> $KRUNTIME_ENV" }, /HOME is set by the platform/],
+  ["link", { run: "ln -s /proc/self/environ $KRUNTIME_ENV" }, /cannot be read/],
+  ["nowhere", { run: "true", "working-directory": "absent" }, /absent/],
+])("what cannot be done fails the job, and says why: %s", async (name, step, why) => {
+  expect((await ended(name, { a: job([step, { run: "true" }]) }))?.message).toMatch(why);
+});
+
+test.concurrent("who runs a workflow sees its name and what failed, and can ask for that again", async () => {
+  const jobs = {
+    good: job([{ id: "s", run: "echo fine" }]),
+    bad: job([{ id: "s", run: "echo ${{ inputs.n }} tests failed; exit 1" }], { needs: "good" }),
+  };
+  const on = { workflow_dispatch: { inputs: { n: { type: "number" } } } };
+  await cluster.create(workflows, {
+    metadata: { name: "seen", namespace },
+    spec: { true: on, "run-name": "With ${{ inputs.n }}", jobs },
+  });
+  const [name = ""] = /seen-\w+/.exec((await krt("workflow", "run", "seen", "--set", "n=3")).out) ?? [];
+  const { out } = await krt("workflow", "watch", name);
+  expect(out).toMatch(/With 3\n.*bad\/s failed\n {2}last lines:\n {4}3 tests failed\n$/s);
+  expect(out.slice(out.indexOf("With 3")).match(/ExitNonZero/g)).toHaveLength(1);
+  expect((await krt("logs", name, "--failed")).out).toBe("bad/s | 3 tests failed\n");
+  expect((await krt("logs", name, "--job", "good")).out).toBe("good/s | fine\n");
+  expect((await krt("logs", name, "--job", "god")).err).toMatch(/has no job god.*good/s);
+  for (const words of [[`workflowrun/${name}`], ["wfr", name], ["runs"]])
+    expect((await krt("get", ...words)).out).toContain(name);
+});
+
+test.concurrent("gates are answered at the terminal of krt local run, again where the answer does not fit", async () => {
+  const steps = [
+    { id: "first", suspend: { outputs: { to: { options: ["up", "down"] } } } },
+    { id: "second", suspend: {} },
+  ];
+  const object = {
+    apiVersion: "kruntimes.io/v1alpha1",
+    kind: "WorkflowRun",
+    ...workflowRun("gates", { a: job(steps) }),
+  };
+  const answers = ["", "y", "left", "yes", "up", "n"];
+  const { code, out } = await krtHere("", ["local", "run", "-"], {
+    ...withInput(JSON.stringify(object)),
+    ask: async () => answers.shift(),
+  });
+  expect([code, answers, out]).toEqual([1, [], expect.stringMatching(/to = up.*GateStopped/s)]);
+});

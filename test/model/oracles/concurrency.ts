@@ -1,0 +1,26 @@
+import { always, claims, field, type Oracle, saysSame } from "./oracle.ts";
+
+export const concurrencyOracle: Oracle = {
+  terminal: ["Cancelling", "Cancelled"],
+  heeds: {
+    Pending: {
+      ...always("PROCEED", "SUPERSEDE"),
+      WAIT: (before, event) => !saysSame(before.message, field(event, "message")),
+    },
+    InProgress: always("SUPERSEDE"),
+  },
+  leadsTo: {
+    WAIT: ["stays"],
+    PROCEED: ["InProgress"],
+    // What has begun keeps the others waiting until it has ended.
+    SUPERSEDE: ({ before }) => [before.phase === "InProgress" ? "Cancelling" : "Cancelled"],
+  },
+  writersOf: () => ["controller"],
+  check: ({ before, after, event }) =>
+    claims({
+      "it stays in its group, with its age": after.group === before.group && after.joinTime === before.joinTime,
+      "who is in progress waits for nobody": after.phase !== "InProgress" || after.message === undefined,
+      "it says who took its place":
+        event.type !== "SUPERSEDE" || before.phase === after.phase || saysSame(after.message, field(event, "message")),
+    }),
+};

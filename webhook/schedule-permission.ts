@@ -1,0 +1,23 @@
+import type { Workflow } from "#api/kinds/workflow.ts";
+import { asError } from "#kube/outcome.ts";
+import type { Requester } from "#kube/requester.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
+import type { Lookups } from "./lookups.ts";
+import { admitted, type Verdict } from "./verdict.ts";
+
+/** The controller starts what `on.schedule` asks for: who writes such a Workflow has to have the right to start it. */
+export async function judgeSchedule(
+  { spec }: Workflow,
+  namespace: string,
+  requester: Requester | undefined,
+  lookups: Lookups,
+): Promise<Verdict> {
+  if (plainTriggers(spec).schedule.length === 0) return admitted;
+  const needs = `spec.on.schedule needs the right to create workflowruns in namespace ${namespace}`;
+  try {
+    if (requester !== undefined && (await lookups.mayStart(requester, namespace)).allowed) return admitted;
+    return { kind: "forbidden", message: `${needs}; ask for it, or leave the schedule out` };
+  } catch (error) {
+    return { kind: "undecided", message: `${needs}, which cannot be checked: ${asError(error).message}` };
+  }
+}

@@ -1,0 +1,35 @@
+import { type Map_, nameFrom } from "./model.ts";
+
+/** Names of steps by their `id`, and one that is free for each step. @param given names that stand, by position */
+export function nameSteps(
+  steps: readonly Map_[],
+  given: readonly (string | undefined)[] = [],
+): {
+  readonly names: readonly string[];
+  readonly byId: Map<string, string>;
+} {
+  const taken = new Set(["set-up-job", ...given.map((name = "") => key(name))]);
+  const byId = new Map<string, string>();
+  // Those with an id come first: expressions know them by it.
+  const order = steps
+    .map((_, index) => index)
+    .sort((a, b) => Number(steps[a]?.id === undefined) - Number(steps[b]?.id === undefined));
+  const names = given.map((name = "") => name);
+  for (const index of order.filter((at) => given[at] === undefined)) {
+    const { id, name, uses, run } = steps[index] ?? {};
+    const said = [id, name, typeof uses === "string" ? uses.replace(/@.*/, "").replace(/^.*\//, "") : undefined, run];
+    const wanted = nameFrom(
+      String(said.find((text) => typeof text === "string" && text !== "") ?? "").split("\n")[0] ?? "",
+      `step-${index + 1}`,
+    );
+    let free = wanted;
+    for (let more = 2; taken.has(key(free)); more++) free = `${wanted}-${more}`;
+    taken.add(key(free));
+    names[index] = free;
+    if (typeof id === "string") byId.set(id.toLowerCase(), free);
+  }
+  return { names, byId };
+}
+
+/** As object names have it: case makes no difference, and `_` is `-`. */
+const key = (name: string) => name.toLowerCase().replaceAll("_", "-");

@@ -1,0 +1,74 @@
+import { Type } from "@sinclair/typebox";
+import type { JobSpec } from "#api/kinds/job.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { forbidden } from "#api/validation/rule.ts";
+import { type FieldError, under } from "../field-error.ts";
+import { listed, membersOf } from "../github/model.ts";
+import { serviceStep } from "../github/services.ts";
+import { Uploads } from "../github/uploads.ts";
+import { buildGraph } from "../graph.ts";
+import { closed, hasForm, type PlainJob } from "./model.ts";
+import { type Around, plainSteps, plainTimeout } from "./steps.ts";
+
+const env = Type.Optional(Type.Record(Type.String(), Type.Unknown()));
+const image = Type.String({ minLength: 1, maxLength: 1024 });
+const Needs = Type.Array(Type.String({ maxLength: 63 }), {
+  maxItems: 64,
+  description: "the id of a job, or a list of them",
+});
+const Container = Type.Object(
+  { image, env },
+  closed("an image, or image and env; the rest is said by the template of the Runtime"),
+);
+const Service = Type.Object(
+  {
+    image,
+    env,
+    ports: Type.Optional(Type.Array(Type.Union([Type.String(), Type.Integer()]))),
+    options: Type.Optional(Type.String()),
+  },
+  closed("image, and perhaps env, ports and options"),
+);
+
+/** The jobs of a workflow in their plain form; what is wrong with another one is added to `errors`. @param path of the jobs */
+export function plainJobs(
+  { jobs, defaults }: Pick<WorkflowSpec, "jobs" | "defaults">,
+  path = "spec.jobs",
+  errors: FieldError[] = [],
+): Record<string, PlainJob> {
+  const uploads = new Uploads(jobs);
+  const plain = Object.entries(jobs).map(([id, job]) => {
+    const around = { path: under(path, id), errors, defaults: { ...defaults?.run, ...job.defaults?.run } };
+    const one = plainJob(job, { ...around, job: { id, uploads } });
+    const producers = uploads.producersOf(id).filter((other) => !one.needs.includes(other));
+    return [id, { ...one, needs: [...one.needs, ...producers] }];
+  });
+  return Object.fromEntries(plain);
+}
+
+function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: Around): PlainJob {
+  const { path, errors } = around;
+  const at = (...below: string[]) => ({ path: under(path, ...below), errors });
+  const needs = typeof written === "string" || hasForm(Needs, written, at("needs")) ? listed(written) : [];
+  const head = { ...job, needs, ...plainTimeout(job, around) };
+  if (steps === undefined) {
+    for (const key of (["container", "services", "defaults"] as const).filter((each) => each in job)) {
+      errors.push(forbidden(at(key).path, `a job with uses has no ${key}`, "Write it at the jobs of the Workflow."));
+    }
+    return head;
+  }
+  const container = typeof job.container === "string" ? { image: job.container } : job.container;
+  const inside = container !== undefined && hasForm(Container, container, at("container")) ? container : undefined;
+  const services = membersOf(job.services).flatMap(([id, service]) =>
+    hasForm(Service, service, at("services", id)) ? [{ ...serviceStep(id, service), origin: ["services", id] }] : [],
+  );
+  return {
+    ...head,
+    ...(inside && { "runs-on": inside.image, env: { ...inside.env, ...job.env } }),
+    steps: [...services, ...plainSteps(steps, around)],
+  };
+}
+
+/** Ids of jobs that admission has taken, each after those that it needs. */
+export const jobOrder = (jobs: WorkflowSpec["jobs"]): readonly string[] =>
+  buildGraph(plainJobs({ jobs }), "").graph.order;

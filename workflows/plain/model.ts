@@ -1,0 +1,37 @@
+/** A workflow has many ways to say one thing, as on GitHub. The compiler knows one, the plain one; this folder brings the others there. */
+import type { Static, TSchema } from "@sinclair/typebox";
+import { Errors } from "@sinclair/typebox/errors";
+import type { FieldError, PathSegment } from "#api/field-error.ts";
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import { invalid } from "#api/validation/rule.ts";
+import { under } from "../field-error.ts";
+
+export interface PlainStep extends StepSpec {
+  readonly name: string;
+  /** Where it is written, from its job or Action. */
+  readonly origin: readonly PathSegment[];
+}
+
+export interface PlainJob extends JobSpec {
+  readonly needs: string[];
+  readonly steps?: PlainStep[];
+}
+
+/** For what has several forms, which the schema of a CRD cannot say: whether it has this one. If not, `errors` says where. */
+export function hasForm<Form extends TSchema>(
+  form: Form,
+  value: unknown,
+  { path, errors }: { readonly path: string; readonly errors: FieldError[] },
+): value is Static<Form> {
+  const wrong = Errors(form, value).First();
+  if (wrong === undefined) return true;
+  const below = wrong.path
+    .split("/")
+    .slice(1)
+    .map((part) => (/^\d+$/.test(part) ? Number(part) : part));
+  errors.push(invalid(under(path, ...below), wrong.message.toLowerCase(), `Write ${form.description}.`));
+  return false;
+}
+
+/** Options of a form that has no other keys. @param description what to write */
+export const closed = (description = "") => ({ additionalProperties: false, description });

@@ -1,0 +1,70 @@
+import { type Static, type TProperties, type TSchema, Type } from "@sinclair/typebox";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { duplicate } from "#api/validation/rule.ts";
+import { type FieldError, under } from "../field-error.ts";
+import { isMap, listed, membersOf } from "../github/model.ts";
+import { closed, hasForm } from "./model.ts";
+
+const oneOf = <const Word extends string>(...words: Word[]) =>
+  Type.Unsafe<Word>(Type.String({ pattern: `^(${words.join("|")})$` }));
+const count = Type.Integer({ minimum: 0 });
+const text = Type.String({ maxLength: 8192 });
+const mapOf = <Of extends TSchema>(of: Of) => Type.Record(Type.String(), of, { maxProperties: 64 });
+const optional = <Keys extends TProperties>(keys: Keys, advice = "") => Type.Partial(Type.Object(keys), closed(advice));
+
+/** `cron` and `timezone` are GitHub's words, the others those of a CronJob. */
+const Schedule = Type.Object(
+  {
+    cron: Type.String({ maxLength: 256 }),
+    ...optional({
+      timeZone: text,
+      timezone: text,
+      startingDeadlineSeconds: Type.Integer({ minimum: 1 }),
+      concurrencyPolicy: oneOf("Allow", "Forbid", "Replace"),
+      suspend: Type.Boolean(),
+      successfulJobsHistoryLimit: count,
+      failedJobsHistoryLimit: count,
+      inputs: mapOf(Type.Unknown()),
+    }).properties,
+  },
+  closed(),
+);
+export type Schedule = Static<typeof Schedule>;
+
+const inputs = mapOf(
+  optional({
+    type: oneOf("string", "number", "boolean", "choice"),
+    required: Type.Boolean(),
+    default: Type.Unknown(),
+    options: Type.Array(text, { maxItems: 64 }),
+    description: text,
+  }),
+);
+const outputs = mapOf(Type.Object({ value: text, description: Type.Optional(text) }, closed()));
+
+const On = optional(
+  {
+    schedule: Type.Array(Schedule, { maxItems: 16 }),
+    workflow_dispatch: optional({ inputs }),
+    workflow_call: optional({ inputs, outputs }),
+  },
+  "schedule, workflow_dispatch or workflow_call, as in the guide of workflows; for any other event create a WorkflowRun",
+);
+
+type Spec = Pick<WorkflowSpec, "on" | "true" | "inputs" | "outputs">;
+
+/** What `on` says, together with the inputs and outputs that stand beside it. */
+export function plainTriggers(spec: Spec, path = "spec", errors: FieldError[] = []) {
+  const written = spec.on ?? spec.true;
+  const at = under(path, "on");
+  if (spec.on !== undefined && spec.true !== undefined)
+    errors.push(duplicate(at, "it stands there as true, too", "Take that key away."));
+  const events = isMap(written) ? membersOf(written) : listed(written).map((event) => [event, null] as const);
+  const map = Object.fromEntries(events.map(([event, value]) => [event, value ?? {}]));
+  const on: Static<typeof On> = hasForm(On, map, { path: at, errors }) ? map : {};
+  return {
+    schedule: on.schedule ?? [],
+    inputs: { ...on.workflow_call?.inputs, ...on.workflow_dispatch?.inputs, ...spec.inputs },
+    outputs: { ...on.workflow_call?.outputs, ...spec.outputs },
+  };
+}
