@@ -25,6 +25,8 @@ export interface ControllerFlags {
   readonly deprecatedFields: "honour" | "ignore";
   /** How long a WorkflowAction is kept after it was answered, in seconds. */
   readonly actionTtlSeconds: number;
+  /** Where traces go; absent when none are made. */
+  readonly tracingEndpoint?: string;
 }
 
 const component = "controller";
@@ -48,11 +50,14 @@ export function parseFlags(
     "workspace-ttl",
     "artifact-sweep-interval",
     "action-ttl",
+    "tracing-endpoint",
     "deprecated-spec-fields",
   ] as const;
   const values = parseStrings(component, names, args);
   const pullPolicy = values["image-pull-policy"];
+  const tracingEndpoint = values["tracing-endpoint"];
   return {
+    ...(tracingEndpoint && { tracingEndpoint }),
     component: componentFlags(component, values, env),
     pool: {
       image: neededFlag(component, "image", values.image),

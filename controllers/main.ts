@@ -42,9 +42,15 @@ export async function main(args: readonly string[]): Promise<void> {
       }
       const ofRuns = runMetrics(controllers.informers, deps.clock);
       showMetrics(() => [...controllerExposition(controllers.all, tally), passes, ...ofRuns()]);
+      const { tracingEndpoint } = flags;
+      const tracing =
+        tracingEndpoint === undefined
+          ? undefined
+          : (await import("./tracing/export.ts")).traceWorkflows(controllers.informers, tracingEndpoint, logger);
       started();
       await untilAborted(signal);
       await controllers.stop();
+      await tracing?.stop();
     },
   });
   process.exit(asked ? 0 : 1);

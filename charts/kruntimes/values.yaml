@@ -14,6 +14,15 @@ imagePullSecrets: []
 # Default: kruntimes, or RELEASE-kruntimes when the release has another name.
 fullnameOverride: ""
 
+controlPlane:
+  # Kinds, admission, scheduler and controller, which a cluster has once. Helm leaves them out of a second release by itself; tools
+  # that only render templates need false for that.
+  enabled: true
+
+tracing:
+  # Where the controller sends a trace of each WorkflowRun (OTLP over HTTP), e.g. http://collector.monitoring:4318/v1/traces.
+  endpoint: ""
+
 crds:
   # The kinds, kept when the release is uninstalled. False when something else installs them.
   install: true

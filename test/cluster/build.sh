@@ -87,6 +87,16 @@ if needs versitygw; then
   quiet "$go" get -tool "github.com/versity/versitygw/cmd/versitygw@v$versitygw_version"
   program versitygw github.com/versity/versitygw/cmd/versitygw
 fi
+# Only when named: `npm run test:lifecycle` asks for them.
+if needs cert-manager-controller cert-manager-cainjector; then
+  module certmanagerbuild
+  from=github.com/cert-manager/cert-manager
+  directory=$("$go" mod download -json "$from@v$cert_manager_version" | sed -nE 's/^\s*"Dir": "(.*)",?$/\1/p')
+  cp -r --no-preserve=mode "$directory"/. . # in its own module, for the replacements that it makes
+  # Their labels are templates of Helm.
+  for crd in deploy/crds/*.yaml; do grep -v '{{' "$crd" && echo ---; done >"$programs/cert-manager-crds.yaml"
+  for name in controller cainjector; do program "cert-manager-$name" "./cmd/$name"; done
+fi
 if needs pause; then
   module pausebuild
   cp "$here/programs/pod.go.txt" main.go

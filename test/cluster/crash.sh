@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # crash.sh apiserver|etcd [SECONDS]: kills that part of this machine's cluster, and starts it again after so long.
+# crash.sh kubelet: holds it until its node is NotReady.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/settings.sh"
@@ -8,6 +9,13 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/control-plane.sh"
 
 ! foreign_cluster || die "only the cluster of this machine is crashed"
+if [ "$1" = kubelet ]; then
+  trap 'kill -CONT "$(pid_of kubelet)"' EXIT
+  kill -STOP "$(pid_of kubelet)"
+  is_not_ready() { kube get nodes | grep -q NotReady; }
+  until_ok 180 "the node is NotReady" is_not_ready
+  exit
+fi
 kill -9 "$(pid_of "$1")"
 reap "$1" 10
 sleep "${2:-0}"

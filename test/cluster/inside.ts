@@ -53,3 +53,9 @@ export async function crashWhileRemoving(pod: PodRef, directory: string): Promis
   if (left === undefined) throw new Error(`the agent was not killed: ${stdout}${stderr}`);
   return Number(left);
 }
+
+/** As `kubectl drain` asks for it. */
+export const evict = (namespace: string, pod: string) =>
+  attempt("kubectl", ["create", "--raw", `/api/v1/namespaces/${namespace}/pods/${pod}/eviction`, "-f", "-"], {
+    input: JSON.stringify({ apiVersion: "policy/v1", kind: "Eviction", metadata: { name: pod, namespace } }),
+  });

@@ -32,5 +32,5 @@ export async function crash(pod: string): Promise<void> {
 }
 
 /** Kills a part of the control plane of this machine's cluster; resolves when it answers again. */
-export const crashControlPlane = (part: "apiserver" | "etcd", awaySeconds = 0): Promise<unknown> =>
+export const crashControlPlane = (part: "apiserver" | "etcd" | "kubelet", awaySeconds = 0): Promise<unknown> =>
   promisify(execFile)(`${import.meta.dirname}/crash.sh`, [part, String(awaySeconds)]);

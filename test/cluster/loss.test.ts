@@ -2,9 +2,9 @@
 import { beforeAll, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
-import { crash } from "./inside.ts";
+import { crash, evict } from "./inside.ts";
 import { bashRun, bashRuntime, finished, installPlatform, podsOf, readyRuntime } from "./platform.ts";
-import { adminClient, attempt, kubectl, testNamespace, until } from "./support.ts";
+import { adminClient, kubectl, testNamespace, until } from "./support.ts";
 
 beforeAll(() => installPlatform());
 
@@ -97,12 +97,6 @@ test("Runs of a Pod that vanishes go to another one, or fail as PodDeleted; its 
   });
   expect(status?.assignedPod).not.toBe(gone);
 });
-
-/** As `kubectl drain` asks for it. */
-const evict = (namespace: string, pod: string) =>
-  attempt("kubectl", ["create", "--raw", `/api/v1/namespaces/${namespace}/pods/${pod}/eviction`, "-f", "-"], {
-    input: JSON.stringify({ apiVersion: "policy/v1", kind: "Eviction", metadata: { name: pod, namespace } }),
-  });
 
 test("an evicted Pod may bring its Runs to an end; what takes longer than the drain is PodEvicted", async () => {
   const client = adminClient();

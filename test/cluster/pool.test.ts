@@ -138,7 +138,8 @@ test("a new template replaces Pods one after the other, and neither what runs no
   const inWorkspace = { workspace: { name: "files" } };
   const create = (name: string, script: string, change = {}) =>
     client.of(runs).create(bashRun(namespace.name, name, script, change));
-  const run = await create("long", "echo here >file; sleep 20", inWorkspace);
+  // It keeps the old Pod until the other Run has been there, however long the new Pod takes.
+  const run = await create("long", "echo here >file; until [ -e seen ]; do sleep 0.1; done", inWorkspace);
   await until(client, runs, run.metadata, ({ status }) => status?.phase === "Running");
   await patchRuntime(namespace.name, container({ env: [{ name: "NEW", value: "yes" }] }));
 
@@ -147,7 +148,7 @@ test("a new template replaces Pods one after the other, and neither what runs no
   await until(client, pods, old?.metadata ?? { name: "" }, isMarked);
   const [second, inside] = await Promise.all([
     create("new", 'test "$NEW" = yes'),
-    create("inside", 'test -z "$NEW" && test -s file', inWorkspace),
+    create("inside", 'until [ -s file ]; do sleep 0.1; done; touch seen; test -z "$NEW"', inWorkspace),
   ]);
   const { status: onNew } = await finished(client, second);
   expect(onNew).toMatchObject({ phase: "Succeeded" });

@@ -8,6 +8,7 @@ staging_version=0.34.4 # of the k8s.io/* modules that Kubernetes is made of
 etcd_version=3.6.4
 coredns_version=1.12.4 # older ones do not compile with client-go 0.34
 helm_version=3.22.0
+cert_manager_version=1.11.5 # the last one whose Go module holds its programs
 versitygw_version=1.8.0 # the S3 server of tests
 
 # Programs and images: once for the machine, shared by all checkouts.

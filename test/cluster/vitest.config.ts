@@ -10,7 +10,7 @@ const common = {
 /**
  * `npm run test:cluster`: what only a real Kubernetes and real images show. Most tests share one installation, each in a
  * namespace of its own, and wait more than they compute: some files run at the same time. Those of `alone/` change or stop
- * what is installed, so each has the cluster to itself; `first/` installs it. (Vitest puts a group of
+ * what is installed, so each has the cluster to itself; `first/` installs it, `last/` batters it. (Vitest puts a group of
  * number 0 with one worker last.)
  */
 export default defineConfig({
@@ -45,6 +45,7 @@ export default defineConfig({
           sequence: { groupOrder: 3 },
         },
       },
+      { test: { ...common, name: "last", include: ["test/cluster/last/*.test.ts"], sequence: { groupOrder: 4 } } },
     ],
   },
 });

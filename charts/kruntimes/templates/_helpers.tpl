@@ -51,3 +51,19 @@ system:serviceaccount:{{ .root.Release.Namespace }}:{{ include "kruntimes.compon
 {{- define "kruntimes.installationFlag" -}}
 --installation={{ .Release.Namespace }}/{{ include "kruntimes.fullname" . }}
 {{- end -}}
+
+{{/*
+Not empty for the release that has the kinds, their admission, the scheduler and the controller. A cluster has them once: the policies of
+each would refuse what the other writes.
+*/}}
+{{- define "kruntimes.hasControlPlane" -}}
+{{- $own := printf "%s/%s" .Release.Namespace .Release.Name }}
+{{- $owners := list }}
+{{- range (lookup "admissionregistration.k8s.io/v1" "ValidatingWebhookConfiguration" "" "").items }}
+{{- $release := dig "annotations" "meta.helm.sh/release-name" "" .metadata }}
+{{- if and $release (eq (dig "labels" "app.kubernetes.io/part-of" "" .metadata) "kruntimes") }}
+{{- $owners = append $owners (printf "%s/%s" (index .metadata.annotations "meta.helm.sh/release-namespace") $release) }}
+{{- end }}
+{{- end }}
+{{- if and (dig "controlPlane" "enabled" true .Values.AsMap) (or (has $own $owners) (not $owners)) }}true{{ end }}
+{{- end -}}

@@ -1,3 +1,4 @@
+{{- if include "kruntimes.hasControlPlane" . }}
 {{- if .Values.policies.workflowActionVerbs }}
 {{- $name := printf "%s-workflowactions-verbs" (include "kruntimes.fullname" .) }}
 # Who creates a WorkflowAction needs its verb, in lower case, on the WorkflowRun: suspend, resume, stop, terminate or retry.
@@ -31,4 +32,5 @@ metadata:
 spec:
   policyName: {{ $name }}
   validationActions: [Deny]
+{{- end }}
 {{- end }}

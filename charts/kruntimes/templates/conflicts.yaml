@@ -16,3 +16,6 @@
 {{- if and (ne $tls.source "secret") (or $own.existingSecret $own.caBundle) }}
 {{- fail (printf "runExtensionAPI.tls is set, but webhook.tls.source is %s: set that to secret, or leave runExtensionAPI.tls out" $tls.source) }}
 {{- end }}
+{{- if and .Values.gateway.enabled (not (include "kruntimes.hasControlPlane" .)) }}
+{{- fail "gateway.enabled is set, but scheduler and controller belong to another release, and agents trust its gateway alone: enable it there" }}
+{{- end }}

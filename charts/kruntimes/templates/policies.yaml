@@ -1,3 +1,4 @@
+{{- if include "kruntimes.hasControlPlane" . }}
 {{- if .Values.policies.enabled }}
 {{- $scheduler := include "kruntimes.username" (dict "root" . "component" "scheduler") }}
 {{- $controller := include "kruntimes.username" (dict "root" . "component" "controller") }}
@@ -5,4 +6,5 @@
   | replace "KRUNTIMES_NAME" (include "kruntimes.fullname" .)
   | replace "KRUNTIMES_SCHEDULER_USERNAME" $scheduler
   | replace "KRUNTIMES_CONTROLLER_USERNAME" $controller }}
+{{- end }}
 {{- end }}

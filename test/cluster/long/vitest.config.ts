@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
 
-/** `npm run chaos` and `npm run test:upgrade`: each takes minutes, and has the cluster of this machine to itself. */
+/** `npm run chaos`, `soak`, `test:upgrade` and `test:lifecycle`: each takes minutes, and has the cluster of this machine to itself. */
 export default defineConfig({
   root: fileURLToPath(new URL("../../..", import.meta.url)),
   test: {

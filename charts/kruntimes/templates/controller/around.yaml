@@ -1,1 +1,3 @@
+{{- if include "kruntimes.hasControlPlane" . }}
 {{- include "kruntimes.around" (dict "root" . "component" "controller") }}
+{{- end }}

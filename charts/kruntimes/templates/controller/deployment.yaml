@@ -1,3 +1,4 @@
+{{- if include "kruntimes.hasControlPlane" . }}
 {{- $args := list
   "--port=8080"
   (include "kruntimes.installationFlag" .)
@@ -8,6 +9,9 @@
   (printf "--artifact-sweep-interval=%s" .Values.controller.artifactSweepInterval)
   (printf "--action-ttl=%s" .Values.controller.actionTTL)
   (printf "--deprecated-spec-fields=%s" .Values.controller.deprecatedSpecFields) }}
+{{- with (.Values.tracing).endpoint }}
+{{- $args = append $args (printf "--tracing-endpoint=%s" .) }}
+{{- end }}
 {{- with .Values.image.pullPolicy }}
 {{- $args = append $args (printf "--image-pull-policy=%s" .) }}
 {{- end }}
@@ -15,3 +19,4 @@
 {{- $args = append $args (printf "--image-pull-secrets=%s" (join "," .)) }}
 {{- end }}
 {{- include "kruntimes.deployment" (dict "root" . "component" "controller" "args" $args) }}
+{{- end }}

@@ -52,7 +52,9 @@
   resources: [events]
   verbs: [create, patch]
 {{- end -}}
+{{- if include "kruntimes.hasControlPlane" . }}
 {{- $controller := dict "root" . "component" "controller" }}
 {{- include "kruntimes.clusterRole" (merge (dict "rules" (include "kruntimes.controller.rules" .)) $controller) }}
 ---
 {{ include "kruntimes.role" (merge (dict "rules" (include "kruntimes.leaseRules" $controller)) $controller) }}
+{{- end }}

@@ -18,7 +18,9 @@
   resources: [events]
   verbs: [create, patch]
 {{- end -}}
+{{- if include "kruntimes.hasControlPlane" . }}
 {{- $scheduler := dict "root" . "component" "scheduler" }}
 {{- include "kruntimes.clusterRole" (merge (dict "rules" (include "kruntimes.scheduler.rules" .)) $scheduler) }}
 ---
 {{ include "kruntimes.role" (merge (dict "rules" (include "kruntimes.leaseRules" $scheduler)) $scheduler) }}
+{{- end }}

@@ -15,7 +15,9 @@
   resources: [events]
   verbs: [create, patch]
 {{- end -}}
+{{- if include "kruntimes.hasControlPlane" . }}
 {{- $webhook := dict "root" . "component" "webhook" }}
 {{- include "kruntimes.clusterRole" (merge (dict "rules" (include "kruntimes.webhook.rules" .)) $webhook) }}
 ---
 {{ include "kruntimes.role" (merge (dict "rules" (include "kruntimes.webhook.eventRules" .)) $webhook) }}
+{{- end }}

@@ -22,6 +22,7 @@ data:
 {{- else if eq $source "secret" }}
 {{- $caBundle = required "webhook.tls.caBundle is missing: the PEM of the authority that signed the certificate in webhook.tls.existingSecret" .Values.webhook.tls.caBundle | b64enc }}
 {{- end }}
+{{- if include "kruntimes.hasControlPlane" . }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
@@ -66,4 +67,5 @@ webhooks:
           {{- toYaml .resources | nindent 10 }}
     matchConditions:
       {{- toYaml .matchConditions | nindent 6 }}
+{{- end }}
 {{- end }}

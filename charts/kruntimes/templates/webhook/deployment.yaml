@@ -1,3 +1,4 @@
+{{- if include "kruntimes.hasControlPlane" . }}
 {{- $args := list "--port=9443" "--probe-port=8080" "--tls-cert-file=/tls/tls.crt" "--tls-key-file=/tls/tls.key"
   (printf "--controller-username=%s" (include "kruntimes.username" (dict "root" . "component" "controller"))) }}
 {{- $ports := list (dict "name" "webhook" "containerPort" 9443) }}
@@ -11,3 +12,4 @@
 {{- /* Long enough for the API server to hear that this replica is going. */}}
 {{- $preStop := dict "sleep" (dict "seconds" 5) }}
 {{- include "kruntimes.deployment" (dict "root" . "component" "webhook" "args" $args "ports" $ports "volumes" $volumes "volumeMounts" $mounts "preStop" $preStop) }}
+{{- end }}

@@ -1,0 +1,85 @@
+/** A WorkflowRun that has ended as a tree of spans. Made of its status, so a change of controllers leaves no gap. Pure. */
+import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { parseTime } from "#api/time.ts";
+import type { Informers } from "#controllers/informers.ts";
+import { maxLevels } from "#workflows/uses.ts";
+
+export interface SpanTree {
+  readonly name: string;
+  /** Milliseconds since the epoch. */
+  readonly start: number;
+  readonly end: number;
+  /** Its reason. Messages stay in the cluster: they quote what programs print. */
+  readonly error: string | undefined;
+  /** By OpenTelemetry's conventions for CI/CD and Kubernetes. */
+  readonly attributes: Readonly<Record<string, string | number | undefined>>;
+  readonly children: readonly SpanTree[];
+}
+
+type Part = Pick<JobStatus, "startTime" | "completionTime" | "reason" | "attempt"> & { readonly phase: string };
+
+/** None for what never began. */
+function span(name: string, part: Part, attributes: SpanTree["attributes"], children: SpanTree[]): SpanTree[] {
+  const [start, end] = [parseTime(part.startTime), parseTime(part.completionTime)];
+  if (start === undefined || end === undefined) return [];
+  const error = part.phase === "Succeeded" ? undefined : (part.reason ?? part.phase);
+  return [
+    {
+      name,
+      start,
+      end: Math.max(start, end),
+      error,
+      attributes: { ...attributes, "kruntimes.attempt": part.attempt },
+      children,
+    },
+  ];
+}
+
+/** The last attempt of a run; the first one begins with its creation. */
+export function spansOf(
+  { metadata, spec, status }: WorkflowRun,
+  caches: Pick<Informers, "runs" | "workflowRuns">,
+  level = 1,
+): SpanTree[] {
+  if (status === undefined) return [];
+  const { namespace, name, uid, creationTimestamp = "" } = metadata;
+  const ofStep = (step: StepStatus): SpanTree[] => {
+    const run = caches.runs.get(`${namespace}/${step.runName}`);
+    const attributes = {
+      "cicd.pipeline.task.run.id": run?.metadata.uid,
+      "k8s.pod.name": run?.status?.assignedPod,
+      "process.exit.code": step.exitCode,
+    };
+    return span(step.name, step, attributes, step.steps?.flatMap(ofStep) ?? []);
+  };
+  const jobs = Object.entries(status.jobs ?? {}).filter(
+    ([, job]) => (job.opened?.runAttempt ?? 1) === (status.attempt ?? 1),
+  );
+  const children = jobs.flatMap(([id, job]) => {
+    const used =
+      level < maxLevels && job.workflowRunName
+        ? caches.workflowRuns.get(`${namespace}/${job.workflowRunName}`)
+        : undefined;
+    // That a short run below had begun is never written down in its job.
+    const part = { startTime: used?.metadata.creationTimestamp ?? "", ...job };
+    return span(
+      id,
+      part,
+      { "cicd.pipeline.task.name": id },
+      used ? spansOf(used, caches, level + 1) : (job.steps?.flatMap(ofStep) ?? []),
+    );
+  });
+  const workflow = spec.workflowRef?.name ?? name;
+  const attributes = {
+    "cicd.pipeline.name": workflow,
+    "cicd.pipeline.run.id": uid,
+    "k8s.namespace.name": namespace,
+    "kruntimes.workflow_run": name,
+  };
+  return span(
+    workflow,
+    (status.attempt ?? 1) > 1 ? status : { ...status, startTime: creationTimestamp },
+    attributes,
+    children,
+  );
+}

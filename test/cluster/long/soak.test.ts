@@ -1,0 +1,83 @@
+/** `npm run soak`: steady work for KRT_SOAK_MINUTES (default 30), and what the processes of the cluster on this machine hold meanwhile. */
+import { readdirSync } from "node:fs";
+import { setInterval } from "node:timers/promises";
+import { expect, test } from "vitest";
+import { runs, workflowRuns } from "#api/resources.ts";
+import { createLogs } from "#client/logs/logs.ts";
+import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
+import { sizeOf, textOf } from "#runtime/executor/memory/cgroup.ts";
+import { systemProcesses } from "#runtime/executor/proc-scan.ts";
+import { bashRun, bashRuntime, finished, installPlatform, readyRuntime } from "../platform.ts";
+import { adminClient, testNamespace, until } from "../support.ts";
+
+const minutes = Number(process.env.KRT_SOAK_MINUTES ?? 30);
+
+/** Our programs in Pods, and all processes there. */
+function sample() {
+  const inPods = systemProcesses
+    .scan()
+    .filter(({ pid }) => textOf(`/proc/${pid}/environ`).includes("KUBERNETES_SERVICE_HOST="));
+  const programs = inPods.flatMap(({ pid }) => {
+    const [, name] = /^(?!.*tini).*kruntimes\.mjs\0([\w-]+)/s.exec(textOf(`/proc/${pid}/cmdline`)) ?? [];
+    return name === undefined
+      ? []
+      : [{ name, pid, mebibytes: Math.round(sizeOf(pid) / 2 ** 20), files: readdirSync(`/proc/${pid}/fd`).length }];
+  });
+  return { processes: inPods.length, programs };
+}
+
+test("memory stays flat; files and processes come back to what they were", {
+  timeout: (minutes + 15) * 60_000,
+}, async () => {
+  const one = { replicas: 1 };
+  await installPlatform({ scheduler: one, controller: one, webhook: one, runExtensionAPI: one });
+  const client = adminClient();
+  const logs = createLogs({ transport: client.transport, clock, random });
+  await using own = await testNamespace("soak");
+  const namespace = own.name;
+  await readyRuntime(client, bashRuntime(namespace, { capacity: { resources: { runs: 8 } } }));
+  const gone = { ttlSecondsAfterFinished: 30 };
+  const jobs = { j: { "runs-on": "bash", concurrency: "g", steps: [{ run: "sleep 999 &" }, { run: "seq 100" }] } };
+  let batches = 0;
+  async function batch(): Promise<void> {
+    const metadata = { name: `n${batches++}`, namespace };
+    await client.of(workflowRuns).create({ metadata, spec: { jobs, ...gone } });
+    for (const [n, script] of ["true", "seq 100", "echo a=b >$KRUNTIME_OUTPUTS", "touch file"].entries()) {
+      const run = await client.of(runs).create(bashRun(namespace, `${metadata.name}-${n}`, script, gone));
+      expect((await finished(client, run)).status?.phase).toBe("Succeeded");
+    }
+    await Array.fromAsync(await logs.getLogs(namespace, `${metadata.name}-1`, { follow: true }).stream());
+    await until(client, workflowRuns, metadata, ({ status }) => status?.phase === "Succeeded");
+  }
+  await batch();
+  const first = sample();
+  const samples = [first];
+  const end = Date.now() + minutes * 60_000;
+  for await (const _ of setInterval(3000)) {
+    await batch();
+    samples.push(sample());
+    if (Date.now() > end) break;
+  }
+  // A heap swings with its collections, and takes a while to find its size: what counts is the least of each sixth of the time.
+  const rows = sample().programs.map(({ name, pid }) => {
+    const sizes = samples.map(({ programs }) => programs.find((other) => other.pid === pid)?.mebibytes ?? Number.NaN);
+    const sixths = Map.groupBy(sizes, (_, at) => Math.floor((at * 6) / sizes.length));
+    return { name, least: [...sixths.values()].map((some) => Math.min(...some)) };
+  });
+  process.stdout.write(
+    `${batches * 6} Runs; MiB:\n${rows.map(({ name, least }) => `${name} ${least.join(" ")}\n`).join("")}`,
+  );
+  expect(new Set(rows.map(({ name }) => name)).size).toBe(6);
+  for (const {
+    name,
+    least: [, , middle = 0, , , last],
+  } of rows)
+    expect.soft(last, name).toBeLessThan(middle * 1.15);
+  const more = ({ processes, programs } = sample()) => ({
+    processes: Math.max(0, processes - first.processes),
+    files: programs.filter(({ pid, files }) => files > (first.programs.find((then) => then.pid === pid)?.files ?? 0)),
+  });
+  await expect
+    .poll(() => more(), { timeout: 180_000, interval: 2000, message: JSON.stringify(first) })
+    .toEqual({ processes: 0, files: [] });
+});

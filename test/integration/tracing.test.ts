@@ -1,0 +1,33 @@
+import { expect, onTestFinished, test } from "vitest";
+import { workflowRuns, workflows } from "#api/resources.ts";
+import { traceWorkflows } from "#controllers/tracing/export.ts";
+import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
+import { silentLogger } from "#kube/silent-logger.ts";
+import { collector } from "#test/support/collector.ts";
+import { ControlPlane } from "./support/control-plane.ts";
+
+test("a WorkflowRun is one trace, with its jobs, their steps and the Workflows that it uses", async () => {
+  await using traces = await collector();
+  const plane = new ControlPlane();
+  onTestFinished(() => plane.stop());
+  await plane.start((deps, informers) => {
+    onTestFinished(traceWorkflows(informers, traces.url, silentLogger).stop);
+    return [createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 1 })];
+  });
+  const waits = { "runs-on": "bash", steps: [{ id: "s", suspend: { duration: "10s" } }] };
+  await plane.create(workflows, { metadata: { name: "inner", namespace: "default" }, spec: { jobs: { j: waits } } });
+  const jobs = { a: { uses: "inner" }, b: { ...waits, timeout: "5s" }, skipped: { ...waits, needs: "b" } };
+  await plane.create(workflowRuns, { metadata: { name: "ci", namespace: "default" }, spec: { jobs } });
+  await plane.until(async () => (await plane.find(workflowRuns, "ci"))?.status?.phase === "Failed");
+  await expect
+    .poll(traces.paths)
+    .toEqual([
+      "ci JobFailed",
+      "ci/a",
+      "ci/a/inner",
+      "ci/a/inner/j",
+      "ci/a/inner/j/s",
+      "ci/b Timeout",
+      "ci/b/s Cancelled",
+    ]);
+});
