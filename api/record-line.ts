@@ -19,6 +19,7 @@ export class RecordLine {
   /** Bytes that the Run wrote: the message and, unless the line goes on, its newline. */
   readonly bytes: number;
 
+  // biome-ignore lint/complexity/useMaxParams: made for every line of a log, where an object of options would be one more
   private constructor(head: Head, seq: number, members: string, bytes: number, end: number | undefined, last: boolean) {
     this.run = head.run;
     this.attempt = head.attempt;

@@ -33,3 +33,14 @@ export const workflows = own<Workflow>("Workflow", "workflows");
 export const actions = own<Action>("Action", "actions");
 export const workflowRuns = own<WorkflowRun>("WorkflowRun", "workflowruns");
 export const workflowActions = own<WorkflowAction>("WorkflowAction", "workflowactions");
+
+/** All of them, in the order in which they are applied: what others refer to comes first. */
+export const ownResources: readonly OwnResource<KubeObject>[] = [
+  runtimes,
+  persistentWorkspaces,
+  actions,
+  workflows,
+  runs,
+  workflowRuns,
+  workflowActions,
+];

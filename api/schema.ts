@@ -123,3 +123,22 @@ export function immutable(...fields: readonly string[]): CelRule[] {
     reason: "FieldValueForbidden",
   }));
 }
+
+/** The bound of a text, list or map as its schema has it, for code that has to keep it. */
+export function boundOf({ maxLength, maxItems, maxProperties }: TSchema): number {
+  const bound: unknown = maxLength ?? maxItems ?? maxProperties;
+  if (typeof bound !== "number") throw new RangeError("the schema has no bound");
+  return bound;
+}
+
+/** What a refusal is about; see causes.ts. */
+export const Causes = () =>
+  Type.Optional(
+    AtomicList(
+      Type.Object({
+        reason: Type.String({ description: "`Gate` or `GateOutput`.", maxLength: 63 }),
+        message: Type.String({ description: "Its name.", maxLength: 256 }),
+      }),
+      { description: "What a refusal is about, for programs.", maxItems: 8 },
+    ),
+  );

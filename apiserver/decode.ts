@@ -1,7 +1,8 @@
+import { copyJson, JsonLimitError } from "#kube/json.ts";
 import type { StatusError } from "#kube/transport.ts";
 import { badRequest, invalidOptions, requestTooLarge } from "./errors.ts";
 import { notSupported } from "./field-errors.ts";
-import { copyJson, isObject, JsonLimitError, type JsonObject } from "./json.ts";
+import { isObject, type JsonObject } from "./json.ts";
 import { readMetadata } from "./metadata.ts";
 import type { Draft, FieldValidation, Kind } from "./types.ts";
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { runLayout, workspaceLayout } from "#files/layout.ts";
-import { MemoryFiles } from "#files/memory-files.ts";
 import type { Files } from "#files/port.ts";
 import { listRuns, prepareRun, readOutputsFile, removeRun } from "#files/runs.ts";
+import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { prepareWorkspace, removeWorkspace, WorkspaceLostError } from "#files/workspaces.ts";
 
 const root = "/workspace";

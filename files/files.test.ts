@@ -8,9 +8,9 @@ import { openDirectory, openForReading, openInode } from "#files/anchor.ts";
 import { readAll } from "#files/bytes.ts";
 import { directDisk } from "#files/direct-disk.ts";
 import { pooledDisk } from "#files/disk.ts";
-import { MemoryFiles } from "#files/memory-files.ts";
 import { type Files, FilesError, type FilesErrorCode } from "#files/port.ts";
 import { openSystemFiles } from "#files/system-files.ts";
+import { MemoryFiles } from "#files/testing/memory-files.ts";
 
 /** One contract for the real and the simulated file system. `plant` puts there what hostile Runs would. */
 interface Subject {

@@ -4,7 +4,8 @@ import type { Logger } from "#kube/ports.ts";
 import { BodyRoom, takeRoom } from "#kube/process/body-room.ts";
 import type { KeyPair } from "#kube/process/http-server.ts";
 import { routeUpgrades } from "#kube/process/route-upgrades.ts";
-import { connectionsEnd, keepAliveMs, limitConnections, patience } from "#kube/process/server-limits.ts";
+import { contextOf, serving } from "#kube/process/server-life.ts";
+import { keepAliveMs, patience } from "#kube/process/server-limits.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 
 export interface GatewayLimits {
@@ -104,25 +105,14 @@ export async function serveGateway(options: ServeGatewayOptions): Promise<Gatewa
   options.routes(gateway as unknown as FastifyInstance);
   const server = gateway.server as HttpsServer;
   routeUpgrades(server);
-  limitConnections(server, limits.connections, logger);
-  const endConnections = connectionsEnd(server);
-  await gateway.listen({ port: options.port, host: options.host });
-  const address = server.address();
+  const listen = () => gateway.listen({ port: options.port, host: options.host });
   return {
-    port: typeof address === "object" && address !== null ? address.port : options.port,
+    ...(await serving(server, { connections: limits.connections, logger, listen, close: () => gateway.close() })),
     get atWork() {
       return atWork;
     },
-    useKeyPair: (next) => server.setSecureContext(contextOf(next)),
-    close() {
-      const closed = gateway.close();
-      endConnections();
-      return closed;
-    },
   };
 }
-
-const contextOf = ({ cert, key, clientCa }: KeyPair) => ({ cert, key, ca: clientCa, minVersion: "TLSv1.2" as const });
 
 function statusOf(error: unknown, limits: GatewayLimits): StatusError {
   if (error instanceof StatusError) return error;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { KubeObject } from "#api/meta.ts";
 import { Cache } from "#kube/cache.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 
 interface Thing extends KubeObject {
   value?: string;

@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { type ControllerOptions, createController } from "#kube/controller.ts";
 import { after, done, fatal, type Outcome, retry, soonest } from "#kube/outcome.ts";
 import { sleep } from "#kube/ports.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
 
 function setup(reconcile: ControllerOptions["reconcile"], options: Partial<ControllerOptions> = {}) {
   const clock = new VirtualClock();

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { type Drive, drive } from "#kube/drive.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
 
 interface Seen {
   readonly phase: string;

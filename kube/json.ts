@@ -11,31 +11,76 @@ export function isObject(value: unknown): value is Members {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/**
- * A deep copy of a JSON value, as if it had travelled over the wire: undefined members are left out, `toJSON` is
- * honoured. Costs about a microsecond for 30 members.
- */
-export function copyJson<T>(value: T): T {
-  return copy(value) as T;
+/** How much of a body may still be copied; see {@link copyJson}. */
+export interface Budget {
+  bytes: number;
 }
 
-function copy(value: unknown): unknown {
-  if (typeof value !== "object" || value === null) return scalar(value);
-  if (Array.isArray(value)) return value.map((item) => copy(item) ?? null);
-  if (typeof (value as { toJSON?: unknown }).toJSON === "function") return (value as { toJSON(): unknown }).toJSON();
+/** The body is larger, or nested deeper, than the server takes. */
+export class JsonLimitError extends Error {
+  override readonly name = "JsonLimitError";
+  readonly limit: "size" | "depth";
+
+  constructor(limit: "size" | "depth") {
+    super(limit === "size" ? "the JSON value is too large" : "the JSON value is nested too deeply");
+    this.limit = limit;
+  }
+}
+
+/** Deeper values would endanger the stack of every recursive walk; real manifests stay below 100. */
+const maxDepth = 512;
+
+/**
+ * A copy that shares nothing with its source, with the meaning JSON text would give it: members that are undefined or
+ * functions vanish, `toJSON` is honoured, NaN and infinities become null.
+ *
+ * @param budget is charged with about the length of the JSON text.
+ * @throws JsonLimitError with a budget, when it is spent or the nesting passes 512.
+ */
+export function copyJson<T>(value: T, budget?: Budget): T {
+  return copy(value, budget, 0) as T;
+}
+
+function copy(value: unknown, budget: Budget | undefined, depth: number): unknown {
+  if (budget !== undefined && depth > maxDepth) throw new JsonLimitError("depth");
+  switch (typeof value) {
+    case "string":
+      charge(budget, value.length + 2);
+      return value;
+    case "number":
+      charge(budget, 8);
+      return Number.isFinite(value) ? value + 0 : null;
+    case "boolean":
+      charge(budget, 5);
+      return value;
+    case "object":
+      break;
+    case "bigint":
+      throw new TypeError("a bigint is no JSON value");
+    default:
+      return depth === 0 ? undefined : null;
+  }
+  if (value === null) return null;
+  if (Array.isArray(value)) {
+    charge(budget, 2 + value.length);
+    return value.map((item) => copy(item, budget, depth + 1));
+  }
+  if ("toJSON" in value && typeof value.toJSON === "function") return copy(value.toJSON(), budget, depth + 1);
+  const source = value as Members;
   const result: Members = {};
-  for (const name of Object.keys(value)) {
-    const member = copy((value as Members)[name]);
-    if (member !== undefined) set(result, name, member);
+  for (const key of Object.keys(source)) {
+    const item = source[key];
+    if (item === undefined || typeof item === "function" || typeof item === "symbol") continue;
+    charge(budget, key.length + 4);
+    set(result, key, copy(item, budget, depth + 1));
   }
   return result;
 }
 
-/** What `JSON.stringify` makes of a value that is no object. */
-function scalar(value: unknown): unknown {
-  if (typeof value === "number") return Number.isFinite(value) ? value + 0 : null;
-  if (typeof value === "bigint") throw new TypeError("a bigint is no JSON value");
-  return typeof value === "function" || typeof value === "symbol" ? undefined : value;
+function charge(budget: Budget | undefined, bytes: number): void {
+  if (budget === undefined) return;
+  budget.bytes -= bytes;
+  if (budget.bytes < 0) throw new JsonLimitError("size");
 }
 
 /** Sets an own member even when it is called `__proto__`. */

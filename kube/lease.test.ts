@@ -5,11 +5,11 @@ import { createClient } from "#kube/client.ts";
 import { createLeaseElection, type Leadership, type LeaseOptions } from "#kube/lease.ts";
 import { memoryTransport } from "#kube/memory.ts";
 import { type Clock, sleep } from "#kube/ports.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ApiRequest, TransportError } from "#kube/transport.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
 
 const ref = { namespace: "system", name: "scheduler" };
 

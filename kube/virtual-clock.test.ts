@@ -2,9 +2,9 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Heap } from "#kube/heap.ts";
 import { sleep } from "#kube/ports.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 
 test("timers fire in order of their time, then of their creation, and see their own time", () => {
   const clock = new VirtualClock(1000);

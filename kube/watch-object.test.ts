@@ -4,10 +4,10 @@ import type { WatchEvent } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import { aRun } from "#cli/testing/objects.ts";
 import { createClient } from "#kube/client.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { eventually } from "#kube/testing/eventually.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError, type Transport, TransportError } from "#kube/transport.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
 import { DeletedError, watchObject } from "./watch-object.ts";
 
 /** One answer of the server after the other: a Run or an error for a GET, events for a watch. */

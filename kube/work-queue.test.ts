@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { seededRandom } from "#kube/seeded-random.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { WorkQueue } from "#kube/work-queue.ts";
 
 function setup(options: { baseDelayMs?: number; maxDelayMs?: number } = {}) {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { jobEvent, mustStartAnother, nextStep, progressOf, sumOfJobs, sumOfSteps, workflowRunEvent } from "./derive.ts";
+import { mustStartAnother, nextStep, progressOf, sumOfJobs, sumOfSteps, workflowRunEvent } from "./derive.ts";
 
 const steps = (...phases: StepStatus["phase"][]): StepStatus[] =>
   phases.map((phase, index) => ({ name: `s${index + 1}`, phase }));
@@ -71,12 +71,7 @@ test("the files are needed as long as another step must start", () => {
   expect(mustStartAnother(steps("Succeeded", "Succeeded"))).toBe(false);
 });
 
-test("a stopping job is over as soon as nothing of it is at work, a stopping run when all jobs have ended: some clean up", () => {
-  expect(jobEvent({ phase: "Stopping", steps: steps("Stopping", "Waiting") }, 1)).toBeUndefined();
-  expect(jobEvent({ phase: "Stopping", steps: steps("Cancelled", "Waiting") }, 1)).toEqual({
-    type: "STEPS_ENDED",
-    now: 1,
-  });
+test("a stopping run is over when all jobs have ended: some clean up", () => {
   const stopping = (phase: JobStatus["phase"]): WorkflowRunStatus => ({ phase: "Stopping", jobs: { a: { phase } } });
   expect(workflowRunEvent(stopping("Stopping"), 1)).toBeUndefined();
   expect(workflowRunEvent(stopping("Waiting"), 1)).toBeUndefined();
@@ -84,8 +79,6 @@ test("a stopping job is over as soon as nothing of it is at work, a stopping run
 });
 
 test("a group that has ended, or has not begun, gives no event", () => {
-  expect(jobEvent({ phase: "Succeeded", steps: steps("Succeeded") }, 1)).toBeUndefined();
-  expect(jobEvent({ phase: "Queued", steps: steps("Waiting") }, 1)).toBeUndefined();
   expect(workflowRunEvent({ phase: "Pending" }, 1)).toBeUndefined();
 });
 

@@ -4,7 +4,6 @@
  */
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import type { JobEvent } from "./job.ts";
 import type { WorkflowRunEvent } from "./workflow-run.ts";
 
 /** A step or job whose child is at work, or was asked to end and has not. */
@@ -65,20 +64,6 @@ export function nextStep(job: JobStatus): StepStatus | undefined {
 export function progressOf(jobs: Readonly<Record<string, JobStatus>>): string {
   const all = Object.values(jobs).filter((job) => job.instances === undefined);
   return `${all.filter((job) => hasEnded(job.phase)).length}/${all.length}`;
-}
-
-/**
- * The event that the steps of a job make due. STEPS_SUCCEEDED comes without outputs: who has evaluated them adds them,
- * or sends OUTPUTS_FAILED instead.
- * @param now milliseconds since the epoch.
- */
-export function jobEvent(job: JobStatus, now: number): JobEvent | undefined {
-  const steps = job.steps ?? [];
-  if (job.phase === "Stopping") return steps.some(isActive) ? undefined : { type: "STEPS_ENDED", now };
-  if (job.phase !== "Running") return undefined;
-  const sum = sumOfSteps(steps);
-  if (sum === "Open") return undefined;
-  return sum === "Failed" ? { type: "STEP_FAILED", now } : { type: "STEPS_SUCCEEDED", now };
 }
 
 /**

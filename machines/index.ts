@@ -4,6 +4,7 @@
  */
 
 import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
+import type { Kind } from "#api/crd/kinds.ts";
 import { timestamp } from "#api/time.ts";
 import { attemptMachine, newAttempt } from "./attempt.ts";
 import { concurrencyMachine, concurrencyStatus, restoreConcurrency } from "./concurrency.ts";
@@ -26,7 +27,7 @@ import { restoreWorkflowRun, workflowRunMachine, workflowRunStatus } from "./wor
 /** How the state of a chart is stored. */
 export interface Persistence {
   /** Kind whose status holds it. */
-  readonly kind: "Run" | "PersistentWorkspace" | "WorkflowRun" | "WorkflowAction";
+  readonly kind: Kind;
   /** Where in `status` of that kind; empty when it is the status itself. */
   readonly path: string;
   restore(status: unknown): AnyMachineSnapshot;
@@ -140,3 +141,8 @@ export function lifecycle(name: string): Lifecycle {
     throw new RangeError(`no statechart "${name}"; there are ${lifecycles.map((each) => each.name).join(", ")}`);
   return found;
 }
+
+/** The charts whose state is the phase of a kind. Each gets a rule in its CRD, and a policy on who may write what. */
+export const kindCharts = lifecycles.flatMap((chart) =>
+  chart.persistence?.path === "" ? [{ ...chart, kind: chart.persistence.kind }] : [],
+);

@@ -5,6 +5,7 @@ import type { TransitionMeta } from "./lib/meta.ts";
 import { stored } from "./lib/persist.ts";
 import { write } from "./lib/write.ts";
 import { type CannotStartReason, cannotStartReasons } from "./step-status.ts";
+import { neverBegins } from "./work/turn.ts";
 
 /** Why a job with a matrix failed: what its instance says, if that tells more than that it did. */
 export const instanceFailedReasons = ["JobFailed", "WorkspaceLost", ...cannotStartReasons] as const;
@@ -65,18 +66,7 @@ export const jobMatrixMachine = setup({
           description: "Everything that it needs is there: its instances are listed.",
           meta: { writer: "controller" },
         },
-        CANNOT_START: {
-          target: "Failed",
-          actions: write(moves.close),
-          description: "Its matrix has no values, or too many.",
-          meta: { writer: "controller", reason: cannotStartReasons },
-        },
-        SKIP: {
-          target: "Skipped",
-          actions: write(moves.close),
-          description: "Its `if` does not hold, a job that it needs did not succeed, or the workflow ends.",
-          meta: { writer: "controller", reason: moves.jobSkipReasons },
-        },
+        ...neverBegins({ fail: moves.close, skip: moves.close, skipReasons: moves.jobSkipReasons }),
       },
     },
     Running: {

@@ -1,10 +1,11 @@
 import { emit, setup } from "xstate";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { isActive, mustStartAnother, noStepEnded, sumOfSteps } from "./derive.ts";
+import { isActive, noStepEnded } from "./derive.ts";
 import * as moves from "./job-status.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
 import { type CannotStartReason, hasNamesLeft } from "./step-status.ts";
+import { type ChainEvent, chainGuards } from "./work/chain.ts";
 
 /**
  * `now` is milliseconds since the epoch everywhere; the workflow-run controller fires every event. `continued` means: should it fail
@@ -21,16 +22,7 @@ export type JobEvent =
   | { type: "START"; now: number }
   /** Its steps as their machines left them, and the artifacts of child Runs that succeeded since the last time. */
   | { type: "STEPS"; steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }
-  /** Derived: every step ended well (see derive.ts); `outputs` are the job's own. */
-  | { type: "STEPS_SUCCEEDED"; outputs?: Record<string, string>; now: number }
-  /** Derived: every step ended, not all of them well. */
-  | { type: "STEP_FAILED"; outputs?: Record<string, string>; continued?: boolean; now: number }
-  /** It is stopping, and no step is at work or is to clean up any more. */
-  | { type: "STEPS_ENDED"; outputs?: Record<string, string>; continued?: boolean; now: number }
-  /** Every step ended well, but an output of the job has no value or does not fit. */
-  | { type: "OUTPUTS_FAILED"; reason: moves.OutputsFailedReason; message: string; continued?: boolean; now: number }
-  /** Its workspace is lost although a step has already used it. */
-  | { type: "WORKSPACE_LOST"; message: string; outputs?: Record<string, string>; continued?: boolean; now: number }
+  | ChainEvent
   /** Its workspace was lost before any step was claimed. */
   | { type: "REPLACE_WORKSPACE"; message: string; now: number }
   /** The workspace was ordered and does not exist, as a live read has confirmed; no step was claimed. */
@@ -73,24 +65,19 @@ export const charts = setup({
     })),
   },
   guards: {
+    ...chainGuards,
     /** A step, or an artifact, differs from what stands there. */
     stepsChanged: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
       moves.stepsChanged(context.status, event),
     /** The steps are others than those that stand there, and one of them is a gate that waits. */
     aGateWaits: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
       moves.stepsChanged(context.status, event) && event.steps.some(({ phase }) => phase === "Suspended"),
-    everyStepSucceeded: ({ context }) => sumOfSteps(context.status.steps ?? []) === "Succeeded",
-    aStepFailed: ({ context }) => sumOfSteps(context.status.steps ?? []) === "Failed",
-    aStepIsActive: ({ context }) => (context.status.steps ?? []).some(isActive),
     /** No step is at work, and it was the workflow that wanted the job to end. */
     endedAsAsked: ({ context }) =>
       !(context.status.steps ?? []).some(isActive) && moves.isCancelReason(context.status.reason),
     /** No step is at work, and it was not the workflow that wanted the job to end. */
     mayRepeat: ({ context }) =>
       !(context.status.steps ?? []).some(isActive) && !moves.isCancelReason(context.status.reason),
-    noStepIsActive: ({ context }) => !(context.status.steps ?? []).some(isActive),
-    /** Another step must still start, and none is at work that could be the last to need the files. */
-    mustStartAnother: ({ context }) => mustStartAnother(context.status.steps ?? []),
     /** No step has ended but those that were skipped, so no file can be missed. */
     noStepEnded: ({ context }) => noStepEnded(context.status.steps ?? []),
     /** The first step is at work, so no file can be missed. */

@@ -202,11 +202,6 @@ export function end(fields: JobFields, why: Why<SkipReason>): JobFields {
   return close({ ...fields, ...(steps !== undefined && { steps: skipWaiting(steps, why) }) }, why);
 }
 
-/** The end that a step brought about. */
-export function failByStep(fields: JobFields, when: End): JobFields {
-  return end(fields, { ...causeOf(fields.steps ?? []), ...when });
-}
-
 /** Must end while a step is at work: says why until it has. */
 export function stop(fields: JobFields, why: { reason: SkipReason; message: string }): JobFields {
   return { ...fields, reason: why.reason, message: clip(why.message) };

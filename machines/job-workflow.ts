@@ -5,7 +5,9 @@ import * as moves from "./job-status.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
 import { stored } from "./lib/persist.ts";
 import { write } from "./lib/write.ts";
-import { type CannotStartReason, cannotStartReasons, hasNamesLeft } from "./step-status.ts";
+import type { CannotStartReason } from "./step-status.ts";
+import { type AbsenceEvent, childGuards, followsChild } from "./work/child.ts";
+import { neverBegins } from "./work/turn.ts";
 
 /**
  * All but READY, CANNOT_START, SKIP, START, RETRY and CANCEL tell what was seen of the child WorkflowRun; `now` is milliseconds since
@@ -34,12 +36,7 @@ export type JobWorkflowEvent =
     }
   /** The child has ended after it was not needed any more. */
   | { type: "CHILD_ENDED"; outputs?: Record<string, string>; now: number }
-  /** There is no such WorkflowRun: a live read has confirmed it. */
-  | { type: "CHILD_MISSING"; now: number }
-  /** An object of another owner has that name; `workflowRunName` is the next one to try. */
-  | { type: "NAME_TAKEN"; workflowRunName: string; message: string; now: number }
-  /** The API server will not have the WorkflowRun. */
-  | { type: "CHILD_REFUSED"; message: string; now: number }
+  | AbsenceEvent<{ workflowRunName: string }>
   /** The attempt has failed, for that reason, and its `retry` allows another one. */
   | ({ type: "RETRY" } & moves.Repeat)
   /** It must end; the child sees that by itself. */
@@ -53,8 +50,6 @@ export interface JobWorkflowContext {
   /** Everything of the status but the phase, which is the state. */
   status: moves.JobFields;
 }
-
-const name = (fields: moves.JobFields) => fields.workflowRunName ?? "";
 
 /** Everything that it needs is there. */
 function queue(fields: moves.JobFields): moves.JobFields {
@@ -77,12 +72,6 @@ function see(fields: moves.JobFields, { startTime }: { startTime: string }): mov
   return { ...fields, startTime };
 }
 
-/** Its child is gone that existed. */
-function failDeleted(fields: moves.JobFields, { now }: { now: number }): moves.JobFields {
-  const message = `WorkflowRun ${name(fields)} was deleted before it ended`;
-  return moves.close(fields, { reason: "ChildDeleted", message, now });
-}
-
 /** The life of a job that is a reusable Workflow: one child WorkflowRun, created once, followed to its end. */
 export const jobWorkflowMachine = setup({
   types: {
@@ -93,17 +82,14 @@ export const jobWorkflowMachine = setup({
     transitionMeta: {} as TransitionMeta,
   },
   actions: {
-    createWorkflowRun: emit((_, { workflowRunName }: { workflowRunName: string }) => ({
+    createWorkflowRun: emit(({ context }) => ({
       type: "createWorkflowRun" as const,
-      workflowRunName,
+      workflowRunName: context.status.workflowRunName ?? "",
     })),
   },
   guards: {
-    /** The child was recorded as existing, so its absence means that somebody deleted it. */
-    wasSeen: ({ context }) => context.status.startTime !== undefined,
+    ...childGuards,
     notSeen: ({ context }) => context.status.startTime === undefined,
-    /** Not every name has been tried. */
-    hasNamesLeft: ({ context }) => hasNamesLeft(context.status),
   },
 }).createMachine({
   id: "job-workflow",
@@ -120,18 +106,7 @@ export const jobWorkflowMachine = setup({
           description: "Everything that it needs is there.",
           meta: { writer: "controller" },
         },
-        CANNOT_START: {
-          target: "Failed",
-          actions: write(moves.close),
-          description: "A value that it hands over does not exist.",
-          meta: { writer: "controller", reason: cannotStartReasons },
-        },
-        SKIP: {
-          target: "Skipped",
-          actions: write(moves.close),
-          description: "Its `if` does not hold, a job that it needs did not succeed, or the workflow ends.",
-          meta: { writer: "controller", reason: moves.jobSkipReasons },
-        },
+        ...neverBegins({ fail: moves.close, skip: moves.close, skipReasons: moves.jobSkipReasons }),
       },
     },
     Queued: {
@@ -139,7 +114,7 @@ export const jobWorkflowMachine = setup({
       on: {
         START: {
           target: "Running",
-          actions: [write(order), { type: "createWorkflowRun", params: ({ event }) => event }],
+          actions: [write(order), "createWorkflowRun"],
           description: "There is a place for it: the name of the child is recorded, then the child is created.",
           meta: { writer: "controller" },
         },
@@ -160,62 +135,14 @@ export const jobWorkflowMachine = setup({
           description: "The child exists.",
           meta: { writer: "controller" },
         },
-        CHILD_SUCCEEDED: {
-          target: "Succeeded",
-          actions: write(moves.succeed),
-          description: "The child succeeded; its outputs are taken over.",
-          meta: { writer: "controller" },
-        },
-        CHILD_FAILED: {
-          target: "Failed",
-          actions: write(moves.close),
-          description: "The child failed, or somebody ended it.",
-          meta: { writer: "controller", reason: instanceFailedReasons },
-        },
-        CHILD_MISSING: [
-          {
-            guard: "wasSeen",
-            target: "Failed",
-            actions: write(failDeleted),
-            description: "The child existed and is gone: somebody deleted it before it ended.",
-            meta: { writer: "controller", reason: "ChildDeleted" },
-          },
-          {
-            actions: {
-              type: "createWorkflowRun",
-              params: ({ context }) => ({ workflowRunName: name(context.status) }),
-            },
-            description: "The child was ordered and never created (a crash came between): created now.",
-            meta: { writer: "controller" },
-          },
-        ],
-        NAME_TAKEN: [
-          {
-            guard: "wasSeen",
-            target: "Failed",
-            actions: write(moves.close, { reason: "ChildDeleted" }),
-            description: "The child existed, and somebody else's has its name now: it was deleted before it ended.",
-            meta: { writer: "controller", reason: "ChildDeleted" },
-          },
-          {
-            guard: "hasNamesLeft",
-            actions: [write(rename), { type: "createWorkflowRun", params: ({ event }) => event }],
-            description: "The name belongs to somebody else's object: the next name is tried.",
-            meta: { writer: "controller" },
-          },
-          {
-            target: "Failed",
-            actions: write(moves.close, { reason: "NameCollision" }),
-            description: "Every name belongs to somebody else.",
-            meta: { writer: "controller", reason: "NameCollision" },
-          },
-        ],
-        CHILD_REFUSED: {
-          target: "Failed",
-          actions: write(moves.close, { reason: "ChildRefused" }),
-          description: "The API server refused the child.",
-          meta: { writer: "controller", reason: "ChildRefused" },
-        },
+        ...followsChild({
+          nameOf: ({ workflowRunName }) => `WorkflowRun ${workflowRunName}`,
+          create: "createWorkflowRun",
+          rename,
+          succeed: moves.succeed,
+          fail: moves.close,
+          failReasons: instanceFailedReasons,
+        }),
         RETRY: {
           target: "Queued",
           actions: write(moves.repeat),

@@ -50,13 +50,6 @@ export const whileQueued = charts.createStateConfig({
 /** The same for a job at work: files that a step has used cannot be had again, and a step at work is asked to end first. */
 export const whileRunning = charts.createStateConfig({
   on: {
-    WORKSPACE_LOST: {
-      guard: "mustStartAnother",
-      target: "Failed",
-      actions: write(moves.end, { reason: "WorkspaceLost" }),
-      description: "Its files are gone and another step would need them. A step at work may finish first.",
-      meta: { writer: "controller", reason: "WorkspaceLost" },
-    },
     REPLACE_WORKSPACE: [
       {
         guard: "canReplaceWorkspace",

@@ -5,7 +5,8 @@ import * as moves from "./job-status.ts";
 import { whileQueued, whileRunning } from "./job-workspace.ts";
 import { stored } from "./lib/persist.ts";
 import { write } from "./lib/write.ts";
-import { cannotStartReasons } from "./step-status.ts";
+import { followsSteps } from "./work/chain.ts";
+import { neverBegins } from "./work/turn.ts";
 
 export type { JobEffect, JobEvent } from "./job-parts.ts";
 
@@ -25,18 +26,7 @@ export const jobMachine = charts.createMachine({
           description: "Everything that it needs is there: its steps are listed, its workspace is created.",
           meta: { writer: "controller" },
         },
-        CANNOT_START: {
-          target: "Failed",
-          actions: write(moves.end),
-          description: "An artifact or a value that one of its steps needs does not exist.",
-          meta: { writer: "controller", reason: cannotStartReasons },
-        },
-        SKIP: {
-          target: "Skipped",
-          actions: write(moves.end),
-          description: "Its `if` does not hold, a job that it needs did not succeed, or the workflow ends.",
-          meta: { writer: "controller", reason: moves.jobSkipReasons },
-        },
+        ...neverBegins({ fail: moves.end, skip: moves.end, skipReasons: moves.jobSkipReasons }),
       },
     },
     Queued: {
@@ -76,27 +66,7 @@ export const jobMachine = charts.createMachine({
             meta: { writer: "controller" },
           },
         ],
-        STEPS_SUCCEEDED: {
-          guard: "everyStepSucceeded",
-          target: "Succeeded",
-          actions: write(moves.succeed),
-          description: "Every step ended well; its outputs are recorded.",
-          meta: { writer: "controller" },
-        },
-        STEP_FAILED: {
-          guard: "aStepFailed",
-          target: "Failed",
-          actions: write(moves.failByStep),
-          description: "Every step ended, not all of them well.",
-          meta: { writer: "controller", reason: ["StepFailed", "WorkspaceLost", ...cannotStartReasons] },
-        },
-        OUTPUTS_FAILED: {
-          guard: "everyStepSucceeded",
-          target: "Failed",
-          actions: write(moves.close),
-          description: "Every step ended well, but an output of the job has no value or does not fit.",
-          meta: { writer: "controller", reason: moves.outputsFailedReasons },
-        },
+        ...followsSteps({ succeed: moves.succeed, fail: moves.close }),
         ...whileRunning,
         TIME_OUT: {
           target: "Stopping",

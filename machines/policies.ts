@@ -1,5 +1,6 @@
+import { kinds } from "#api/crd/kinds.ts";
 import { group, version, workspaceFinalizer } from "#api/labels.ts";
-import { lifecycles, type Persistence } from "./index.ts";
+import { kindCharts } from "./index.ts";
 import { type AdmissionPolicy, quoted, type ResourceRule } from "./lib/admission-policy.ts";
 import { describe } from "./lib/describe.ts";
 import { moveCheck, writerTables } from "./lib/move-policy.ts";
@@ -40,10 +41,7 @@ const podUid = "authentication.kubernetes.io/pod-uid";
 /** Which identity may write what: from the statecharts, and for agents only what is of their own Pod. */
 export function admissionPolicies(identities: Identities): readonly AdmissionPolicy[] {
   return [
-    statusPolicy("Run", "runs", identities, runFences),
-    statusPolicy("PersistentWorkspace", "persistentworkspaces", identities, []),
-    statusPolicy("WorkflowRun", "workflowruns", identities, []),
-    statusPolicy("WorkflowAction", "workflowactions", identities, []),
+    ...kindCharts.map((chart) => statusPolicy(chart, identities, chart.kind === "Run" ? runFences : [])),
     workspacePolicy(identities),
     agentLeasePolicy(isAnyAgent),
     childrenPolicy(
@@ -59,13 +57,11 @@ const updatesOf = (resource: string): readonly ResourceRule[] => [
 ];
 
 function statusPolicy(
-  kind: Persistence["kind"],
-  plural: string,
+  chart: (typeof kindCharts)[number],
   { scheduler, controller }: Identities,
   fences: readonly Rule[],
 ): AdmissionPolicy {
-  const chart = lifecycles.find(({ persistence }) => persistence?.kind === kind && persistence.path === "");
-  if (chart === undefined) throw new RangeError(`no statechart is the status of ${kind}`);
+  const { kind, plural } = kinds[chart.kind].resource;
   const moves = moveCheck(uniteWriters(writerTables(describe(chart.machine)), released.charts[chart.name]?.writers));
   const move = `'${kind} from ' + oldObject.status.phase + ' to ' + object.status.phase`;
   const rules: readonly Rule[] = [

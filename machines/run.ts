@@ -4,6 +4,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { type RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import type { RunFailureReason, WaitingReason } from "#api/reasons.ts";
 import { isRetried, type Retry, withExcused } from "#api/runs.ts";
+import { flatten } from "./lib/flatten.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
 import { stored } from "./lib/persist.ts";
 import { clip } from "./lib/text.ts";
@@ -91,48 +92,7 @@ const base = setup({
   },
 });
 
-/** A service ends without success: there is no other attempt, because nobody can go on where it was. */
-const endOfService = base.createStateConfig({
-  on: {
-    FAIL: [
-      {
-        guard: { type: "ranOutOfTime", params: ({ event }) => event },
-        target: "Timeout",
-        actions: write(moves.fail),
-        description: "spec.timeout, the lease or the idle timeout is over; its processes are gone.",
-        meta: { writer: "agent", reason: "Timeout" },
-      },
-      {
-        target: "Failed",
-        actions: write(moves.fail),
-        description: "It cannot go on, or its results cannot be stored.",
-        meta: {
-          writer: "agent",
-          reason: ["AttemptLost", "OutputsInvalid", "OutputsTooLarge", "ArtifactInvalid", "ArtifactStoreUnavailable"],
-        },
-      },
-    ],
-    POD_LOST: {
-      target: "Failed",
-      actions: write(moves.fail),
-      description: "The Pod is gone, and with it everything that the service held.",
-      meta: { writer: "controller", reason: ["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"] },
-    },
-    CANCEL: {
-      target: "Cancelled",
-      actions: write(moves.cancel),
-      description: "Its end was asked for, and its processes are gone.",
-      meta: { writer: "agent", reason: "Cancelled" },
-    },
-  },
-});
-
-/** The life of a Run: placed by the scheduler, executed by the agent of its Pod, recovered by the controller. */
-export const runMachine = base.createMachine({
-  id: "run",
-  description: "A Run is placed on a Runtime Pod, executed there, and repeated as its retry policy allows.",
-  context: { status: {} },
-  initial: "Pending",
+const chart = base.createStateConfig({
   states: {
     Pending: {
       description: "Waits for a Pod, for the first time or again.",
@@ -311,34 +271,76 @@ export const runMachine = base.createMachine({
         },
       },
     },
-    Ready: {
-      description: "A session or function takes requests. It never moves to another Pod: what it holds is there only.",
-      on: {
-        SERVE: {
-          guard: { type: "movedTo", params: ({ event }) => event },
-          actions: write(moves.serve),
-          description: "The agent has restarted and is reached at another address.",
-          meta: { writer: "agent", reason: "Serving" },
+    serving: {
+      description: "A service ends without success: there is no other attempt, because nobody can go on where it was.",
+      states: {
+        Ready: {
+          description:
+            "A session or function takes requests. It never moves to another Pod: what it holds is there only.",
+          on: {
+            SERVE: {
+              guard: { type: "movedTo", params: ({ event }) => event },
+              actions: write(moves.serve),
+              description: "The agent has restarted and is reached at another address.",
+              meta: { writer: "agent", reason: "Serving" },
+            },
+            FINALIZE: {
+              target: "Finalizing",
+              actions: write(moves.finalize),
+              description: "Draining was asked for.",
+              meta: { writer: "agent", reason: "Finalizing" },
+            },
+          },
         },
-        FINALIZE: {
-          target: "Finalizing",
-          actions: write(moves.finalize),
-          description: "Draining was asked for.",
-          meta: { writer: "agent", reason: "Finalizing" },
+        Finalizing: {
+          description: "What was accepted is finished, nothing new is taken; then results are stored.",
+          on: {
+            SUCCEED: {
+              target: "Succeeded",
+              actions: write(moves.succeed),
+              description: "Nothing is left to do, and its results are stored.",
+              meta: { writer: "agent", reason: "Completed" },
+            },
+          },
         },
-        ...endOfService.on,
       },
-    },
-    Finalizing: {
-      description: "What was accepted is finished, nothing new is taken; then results are stored.",
       on: {
-        SUCCEED: {
-          target: "Succeeded",
-          actions: write(moves.succeed),
-          description: "Nothing is left to do, and its results are stored.",
-          meta: { writer: "agent", reason: "Completed" },
+        FAIL: [
+          {
+            guard: { type: "ranOutOfTime", params: ({ event }) => event },
+            target: "Timeout",
+            actions: write(moves.fail),
+            description: "spec.timeout, the lease or the idle timeout is over; its processes are gone.",
+            meta: { writer: "agent", reason: "Timeout" },
+          },
+          {
+            target: "Failed",
+            actions: write(moves.fail),
+            description: "It cannot go on, or its results cannot be stored.",
+            meta: {
+              writer: "agent",
+              reason: [
+                "AttemptLost",
+                "OutputsInvalid",
+                "OutputsTooLarge",
+                "ArtifactInvalid",
+                "ArtifactStoreUnavailable",
+              ],
+            },
+          },
+        ],
+        POD_LOST: {
+          target: "Failed",
+          actions: write(moves.fail),
+          description: "The Pod is gone, and with it everything that the service held.",
+          meta: { writer: "controller", reason: ["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"] },
         },
-        ...endOfService.on,
+        CANCEL: {
+          target: "Cancelled",
+          actions: write(moves.cancel),
+          description: "Its end was asked for, and its processes are gone.",
+          meta: { writer: "agent", reason: "Cancelled" },
+        },
       },
     },
     Succeeded: { tags: ["terminal"], description: "The program ended with exit code 0 and its results are stored." },
@@ -346,6 +348,15 @@ export const runMachine = base.createMachine({
     Timeout: { tags: ["terminal"], description: "The last attempt ran longer than spec.timeout." },
     Cancelled: { tags: ["terminal"], description: "It was ended because somebody asked for it." },
   },
+});
+
+/** The life of a Run: placed by the scheduler, executed by the agent of its Pod, recovered by the controller. */
+export const runMachine = base.createMachine({
+  id: "run",
+  description: "A Run is placed on a Runtime Pod, executed there, and repeated as its retry policy allows.",
+  context: { status: {} },
+  initial: "Pending",
+  states: flatten(chart),
 });
 
 export type RunSnapshot = SnapshotFrom<typeof runMachine>;

@@ -2,14 +2,16 @@ import { type SnapshotFrom, setup } from "xstate";
 import { jsonEqual } from "#api/json.ts";
 import { StepStatus } from "#api/kinds/workflow-run.ts";
 import { timestamp } from "#api/time.ts";
-import { isActive, mustStartAnother, sumOfSteps } from "./derive.ts";
-import { causeOf, type OutputsFailedReason, outputsFailedReasons, skipWaiting } from "./job-status.ts";
+import { isActive } from "./derive.ts";
+import { type OutputsFailedReason, skipWaiting } from "./job-status.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
 import { stored } from "./lib/persist.ts";
 import { clip } from "./lib/text.ts";
 import { write } from "./lib/write.ts";
 import { newStep } from "./step.ts";
 import * as moves from "./step-status.ts";
+import { type ChainEvent, chainGuards, followsSteps } from "./work/chain.ts";
+import { neverBegins } from "./work/turn.ts";
 
 /** A step of an Action, as its own machine leaves it. */
 export type ActionStepStatus = NonNullable<StepStatus["steps"]>[number];
@@ -24,18 +26,9 @@ export type StepActionEvent =
   | { type: "SKIP"; reason: moves.SkipReason; message: string; now: number }
   /** The steps of the Action as their machines left them. */
   | { type: "STEPS"; steps: readonly ActionStepStatus[] }
-  /** Derived: every step of the Action ended well; `outputs` are those of the Action. */
-  | { type: "STEPS_SUCCEEDED"; outputs?: Record<string, string>; now: number }
-  /** Derived: every step of the Action ended, not all of them well; `outputs` are those of the Action that have a value. */
-  | { type: "STEP_FAILED"; outputs?: Record<string, string>; continued?: boolean; now: number }
-  /** Every step ended well, but an output of the Action has no value or does not fit. */
-  | { type: "OUTPUTS_FAILED"; reason: OutputsFailedReason; message: string; continued?: boolean; now: number }
-  /** The files of the job are gone, and another step of the Action would need them. */
-  | { type: "WORKSPACE_LOST"; message: string; outputs?: Record<string, string>; now: number }
+  | ChainEvent
   /** It has taken longer than its timeout. */
   | { type: "TIME_OUT"; message: string; outputs?: Record<string, string>; continued?: boolean; now: number }
-  /** Derived: it is stopping and no step of the Action is at work any more. */
-  | { type: "STEPS_ENDED"; outputs?: Record<string, string>; continued?: boolean; now: number }
   /** It must end. */
   | { type: "CANCEL" };
 
@@ -63,11 +56,6 @@ function start(fields: moves.StepFields, event: { steps: readonly string[]; now:
 /** Takes the steps over. */
 function setSteps(fields: moves.StepFields, { steps }: { steps: readonly ActionStepStatus[] }): moves.StepFields {
   return { ...fields, steps: [...steps] };
-}
-
-/** The end that a step of the Action brought about. */
-function failByStep(fields: moves.StepFields, when: moves.RunEnd & { continued?: boolean }): moves.StepFields {
-  return moves.fail(fields, { ...causeOf(stepsOf(fields)), ...when });
 }
 
 /** Out of time while a step is at work: says so until it has ended. */
@@ -98,15 +86,11 @@ export const stepActionMachine = setup({
     transitionMeta: {} as TransitionMeta,
   },
   guards: {
+    ...chainGuards,
     stepsChanged: ({ context }, { steps }: { steps: readonly ActionStepStatus[] }) =>
       !jsonEqual(stepsOf(context.status), steps),
-    everyStepSucceeded: ({ context }) => sumOfSteps(stepsOf(context.status)) === "Succeeded",
-    aStepFailed: ({ context }) => sumOfSteps(stepsOf(context.status)) === "Failed",
-    mustStartAnother: ({ context }) => mustStartAnother(stepsOf(context.status)),
-    aStepIsActive: ({ context }) => stepsOf(context.status).some(isActive),
     /** No step is at work, and it was the time that ended it. */
     ranOut: ({ context }) => !stepsOf(context.status).some(isActive) && context.status.reason === "Timeout",
-    noStepIsActive: ({ context }) => !stepsOf(context.status).some(isActive),
   },
 }).createMachine({
   id: "step-action",
@@ -123,18 +107,7 @@ export const stepActionMachine = setup({
           description: "Its turn: the steps of the Action are listed.",
           meta: { writer: "controller" },
         },
-        CANNOT_START: {
-          target: "Failed",
-          actions: write(moves.fail),
-          description: "Its turn, but a value that it hands to the Action does not exist.",
-          meta: { writer: "controller", reason: moves.cannotStartReasons },
-        },
-        SKIP: {
-          target: "Skipped",
-          actions: write(moves.skip),
-          description: "Its `if` does not hold, or its job ends before its turn comes.",
-          meta: { writer: "controller", reason: moves.skipReasons },
-        },
+        ...neverBegins(moves),
       },
     },
     Running: {
@@ -146,34 +119,7 @@ export const stepActionMachine = setup({
           description: "A step of the Action moved.",
           meta: { writer: "controller" },
         },
-        STEPS_SUCCEEDED: {
-          guard: "everyStepSucceeded",
-          target: "Succeeded",
-          actions: write(moves.succeed),
-          description: "Every step of the Action ended well; its outputs are recorded.",
-          meta: { writer: "controller" },
-        },
-        STEP_FAILED: {
-          guard: "aStepFailed",
-          target: "Failed",
-          actions: write(failByStep),
-          description: "Every step of the Action ended, not all of them well.",
-          meta: { writer: "controller", reason: ["StepFailed", "WorkspaceLost", ...moves.cannotStartReasons] },
-        },
-        OUTPUTS_FAILED: {
-          guard: "everyStepSucceeded",
-          target: "Failed",
-          actions: write(moves.fail),
-          description: "Every step ended well, but an output of the Action has no value or does not fit.",
-          meta: { writer: "controller", reason: outputsFailedReasons },
-        },
-        WORKSPACE_LOST: {
-          guard: "mustStartAnother",
-          target: "Failed",
-          actions: write(end, { reason: "WorkspaceLost" }),
-          description: "The files of the job are gone and another step of the Action would need them.",
-          meta: { writer: "controller", reason: "WorkspaceLost" },
-        },
+        ...followsSteps(moves),
         TIME_OUT: [
           {
             guard: "aStepIsActive",

@@ -7,6 +7,7 @@ import { stored } from "./lib/persist.ts";
 import { clip } from "./lib/text.ts";
 import { write } from "./lib/write.ts";
 import * as moves from "./step-status.ts";
+import { neverBegins } from "./work/turn.ts";
 
 /** Why a gate does not let anything through. */
 export const gateFailureReasons = ["GateStopped", "InvalidOutputParameters"] as const satisfies readonly Reason[];
@@ -68,18 +69,7 @@ export const stepGateMachine = setup({
           description: "Its turn: from now on it can be resumed or stopped.",
           meta: { writer: "controller", reason: "WaitsForResume" },
         },
-        CANNOT_START: {
-          target: "Failed",
-          actions: write(moves.fail),
-          description: "Its turn, but a value in its message does not exist.",
-          meta: { writer: "controller", reason: moves.cannotStartReasons },
-        },
-        SKIP: {
-          target: "Skipped",
-          actions: write(moves.skip),
-          description: "Its `if` does not hold, or its job ends before its turn comes.",
-          meta: { writer: "controller", reason: moves.skipReasons },
-        },
+        ...neverBegins(moves),
       },
     },
     Suspended: {

@@ -127,11 +127,6 @@ export function cancel(fields: StepFields, end: RunEnd & { message: string }): S
   return fail(fields, { ...end, reason: "Cancelled", continued: false });
 }
 
-/** Its Run is gone that existed. */
-export function failDeleted(fields: StepFields, { now }: { now: number }): StepFields {
-  return fail(fields, { reason: "ChildDeleted", message: `Run ${fields.runName} was deleted before it ended`, now });
-}
-
 /** It had to end, and there is no Run that could. */
 export function cancelMissing(fields: StepFields, { now }: { now: number }): StepFields {
   return cancel(fields, { message: `Run ${fields.runName} does not exist (any more)`, now });

@@ -4,6 +4,8 @@ import type { TransitionMeta } from "./lib/meta.ts";
 import { stored } from "./lib/persist.ts";
 import { write } from "./lib/write.ts";
 import * as moves from "./step-status.ts";
+import { type AbsenceEvent, childGuards, followsChild } from "./work/child.ts";
+import { neverBegins } from "./work/turn.ts";
 
 /**
  * Events of a step that is one child Run. All but START, CANNOT_START, SKIP and CANCEL tell what was seen of that
@@ -17,17 +19,12 @@ export type StepEvent =
   /** It will never be its turn. */
   | { type: "SKIP"; reason: moves.SkipReason; message: string; now: number }
   /** The Run exists and has not ended. */
-  | ({ type: "RUN_SEEN" } & moves.Sight)
-  | ({ type: "RUN_SUCCEEDED" } & moves.RunEnd)
+  | ({ type: "CHILD_SEEN" } & moves.Sight)
+  | ({ type: "CHILD_SUCCEEDED" } & moves.RunEnd)
   /** `continued`: by its `continue-on-error` that is no failure of the job. */
-  | ({ type: "RUN_FAILED"; reason: moves.RunFailedReason; message: string; continued?: boolean } & moves.RunEnd)
-  | ({ type: "RUN_CANCELLED"; message: string } & moves.RunEnd)
-  /** There is no such Run: a live read has confirmed it. */
-  | { type: "RUN_MISSING"; now: number }
-  /** An object of another owner has that name; `runName` is the next one to try. */
-  | { type: "NAME_TAKEN"; runName: string; message: string; now: number }
-  /** The API server will not have the Run. */
-  | { type: "RUN_REFUSED"; message: string; now: number }
+  | ({ type: "CHILD_FAILED"; reason: moves.RunFailedReason; message: string; continued?: boolean } & moves.RunEnd)
+  | ({ type: "CHILD_CANCELLED"; message: string } & moves.RunEnd)
+  | AbsenceEvent<{ runName: string }>
   /** The Run was never claimed and its workspace was replaced; `runName` is the name of the Run that takes its place. */
   | { type: "REPLACE"; runName: string; message: string; now: number }
   /** It must end; fired again as long as the Run has not been asked to. */
@@ -57,10 +54,10 @@ export const stepMachine = setup({
     transitionMeta: {} as TransitionMeta,
   },
   actions: {
-    createRun: emit(({ context }, { runName }: { runName: string }) => ({
+    createRun: emit(({ context }) => ({
       type: "createRun" as const,
       step: context.status.name,
-      runName,
+      runName: context.status.runName ?? "",
     })),
     cancelRun: emit(({ context }) => ({
       type: "cancelRun" as const,
@@ -74,12 +71,9 @@ export const stepMachine = setup({
     })),
   },
   guards: {
+    ...childGuards,
     /** The Run was not recorded as seen yet, waits for something else now, or is tried again. */
     tellsSomethingNew: ({ context }, seen: moves.Sight) => moves.isNews(context.status, seen),
-    /** The Run was recorded as existing, so its absence means that somebody deleted it. */
-    wasSeen: ({ context }) => moves.wasSeen(context.status),
-    /** Not every name has been tried. */
-    hasNamesLeft: ({ context }) => moves.hasNamesLeft(context.status),
   },
 }).createMachine({
   id: "step",
@@ -92,96 +86,40 @@ export const stepMachine = setup({
       on: {
         START: {
           target: "Running",
-          actions: [write(moves.start), { type: "createRun", params: ({ event }) => event }],
+          actions: [write(moves.start), "createRun"],
           description: "Its turn: the name of the child Run is recorded, then the Run is created.",
           meta: { writer: "controller" },
         },
-        CANNOT_START: {
-          target: "Failed",
-          actions: write(moves.fail),
-          description: "Its turn, but an expression or an artifact that it needs has no value.",
-          meta: { writer: "controller", reason: moves.cannotStartReasons },
-        },
-        SKIP: {
-          target: "Skipped",
-          actions: write(moves.skip),
-          description: "Its `if` does not hold, or its job ends before its turn comes.",
-          meta: { writer: "controller", reason: moves.skipReasons },
-        },
+        ...neverBegins(moves),
       },
     },
     Running: {
       description: "Its child Run was ordered; startTime appears once the Run was seen to exist.",
       on: {
-        RUN_SEEN: {
+        CHILD_SEEN: {
           guard: { type: "tellsSomethingNew", params: ({ event }) => event },
           actions: write(moves.see),
           description: "The Run exists; what it waits for, if anything, is shown.",
           meta: { writer: "controller" },
         },
-        RUN_SUCCEEDED: {
-          target: "Succeeded",
-          actions: write(moves.succeed),
-          description: "The Run succeeded; its outputs are taken over.",
-          meta: { writer: "controller" },
-        },
-        RUN_FAILED: {
-          target: "Failed",
-          actions: write(moves.fail),
-          description: "The Run failed or ran out of time, or its results do not fit.",
-          meta: { writer: "controller", reason: moves.runFailedReasons },
-        },
-        RUN_CANCELLED: {
+        ...followsChild({
+          nameOf: ({ runName }) => `Run ${runName}`,
+          create: "createRun",
+          rename: moves.rename,
+          succeed: moves.succeed,
+          fail: moves.fail,
+          failReasons: moves.runFailedReasons,
+        }),
+        CHILD_CANCELLED: {
           target: "Failed",
           actions: write(moves.fail, { reason: "Cancelled" }),
           description: "Somebody cancelled the Run itself; the workflow had not asked for that.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
-        RUN_MISSING: [
-          {
-            guard: "wasSeen",
-            target: "Failed",
-            actions: write(moves.failDeleted),
-            description: "The Run existed and is gone: somebody deleted it before it ended.",
-            meta: { writer: "controller", reason: "ChildDeleted" },
-          },
-          {
-            actions: { type: "createRun", params: ({ context }) => ({ runName: context.status.runName ?? "" }) },
-            description: "The Run was ordered and never created (a crash came between): created now.",
-            meta: { writer: "controller" },
-          },
-        ],
-        NAME_TAKEN: [
-          {
-            guard: "wasSeen",
-            target: "Failed",
-            actions: write(moves.fail, { reason: "ChildDeleted" }),
-            description: "The Run existed, and somebody else's has its name now: it was deleted before it ended.",
-            meta: { writer: "controller", reason: "ChildDeleted" },
-          },
-          {
-            guard: "hasNamesLeft",
-            actions: [write(moves.rename), { type: "createRun", params: ({ event }) => event }],
-            description: "The name belongs to somebody else's object: the next name is tried.",
-            meta: { writer: "controller" },
-          },
-          {
-            target: "Failed",
-            actions: write(moves.fail, { reason: "NameCollision" }),
-            description: "Every name belongs to somebody else.",
-            meta: { writer: "controller", reason: "NameCollision" },
-          },
-        ],
-        RUN_REFUSED: {
-          target: "Failed",
-          actions: write(moves.fail, { reason: "ChildRefused" }),
-          description: "The API server refused the Run.",
-          meta: { writer: "controller", reason: "ChildRefused" },
-        },
         REPLACE: [
           {
             guard: "hasNamesLeft",
-            actions: ["deleteRun", write(moves.rename), { type: "createRun", params: ({ event }) => event }],
+            actions: ["deleteRun", write(moves.rename), "createRun"],
             description: "Its workspace was lost before anything had run in it: a new Run in the new workspace.",
             meta: { writer: "controller" },
           },
@@ -203,25 +141,25 @@ export const stepMachine = setup({
     Stopping: {
       description: "Its child Run was asked to end and has not ended yet.",
       on: {
-        RUN_SUCCEEDED: {
+        CHILD_SUCCEEDED: {
           target: "Succeeded",
           actions: write(moves.succeed),
           description: "The Run succeeded before it could be ended.",
           meta: { writer: "controller" },
         },
-        RUN_FAILED: {
+        CHILD_FAILED: {
           target: "Failed",
           actions: write(moves.fail),
           description: "The Run failed before it could be ended.",
           meta: { writer: "controller", reason: moves.runFailedReasons },
         },
-        RUN_CANCELLED: {
+        CHILD_CANCELLED: {
           target: "Cancelled",
           actions: write(moves.cancel),
           description: "The Run has ended as asked.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
-        RUN_MISSING: {
+        CHILD_MISSING: {
           target: "Cancelled",
           actions: write(moves.cancelMissing),
           description: "There is no Run to end.",

@@ -1,4 +1,5 @@
 import { type SnapshotFrom, setup } from "xstate";
+import type { Cause } from "#api/causes.ts";
 import { setCondition } from "#api/conditions.ts";
 import { WorkflowActionStatus } from "#api/kinds/workflow-action.ts";
 import type { Reason } from "#api/reasons.ts";
@@ -29,7 +30,7 @@ export type WorkflowActionEvent =
   /** The WorkflowRun is as it was asked for, and that is stored. */
   | { type: "APPLY"; message: string; now: number }
   /** It cannot be done; the WorkflowRun is as it was. */
-  | { type: "REFUSE"; reason: ActionFailureReason; message: string; now: number };
+  | { type: "REFUSE"; reason: ActionFailureReason; message: string; causes?: Cause[]; now: number };
 
 /** A WorkflowAction's status without its phase. */
 type ActionFields = Omit<WorkflowActionStatus, "phase">;
@@ -41,13 +42,20 @@ export interface WorkflowActionContext {
 
 function ended(
   fields: ActionFields,
-  end: { status: "True" | "False"; reason: Reason; message: string; now: number },
+  end: { status: "True" | "False"; reason: Reason; message: string; causes?: Cause[]; now: number },
 ): ActionFields {
   const message = clip(end.message);
   const { status, reason, now } = end;
   const first = setCondition(fields.conditions, { type: "Succeeded", status, reason, message }, now);
   const conditions = [...setCondition(first, { type: "Finished", status: "True", reason, message }, now)];
-  return { ...fields, reason, message, completionTime: timestamp(now), conditions };
+  return {
+    ...fields,
+    reason,
+    message,
+    ...(end.causes && { causes: end.causes }),
+    completionTime: timestamp(now),
+    conditions,
+  };
 }
 
 /** The life of a WorkflowAction: a request, answered once. */

@@ -1,70 +1,17 @@
 import { emit, type SnapshotFrom, setup } from "xstate";
-import { type AppliedAction, type JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { cleansUp, isActive, sumOfJobs } from "./derive.ts";
-import { cancelReasons, type OutputsFailedReason, outputsFailedReasons } from "./job-status.ts";
+import { cancelReasons, outputsFailedReasons } from "./job-status.ts";
+import { flatten } from "./lib/flatten.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
 import { stored } from "./lib/persist.ts";
 import { write } from "./lib/write.ts";
 import { cannotStartReasons } from "./step-status.ts";
+import type { WorkflowRunEffect, WorkflowRunEvent } from "./workflow-run-events.ts";
 import * as moves from "./workflow-run-status.ts";
 
-/** `now` is milliseconds since the epoch everywhere; the workflow-run controller fires every event. */
-export type WorkflowRunEvent =
-  /** Templates are referenced and their frozen copy does not exist yet; `name` is the name it is to have. */
-  | { type: "FREEZE"; name: string }
-  /** The graph is known: `jobs` are the ids of its jobs, `snapshotRef` names the frozen copy if there is one. */
-  | { type: "START"; jobs: readonly string[]; snapshotRef?: string; displayName?: string; now: number }
-  /** It cannot be run as it is written, or what it refers to does not exist. */
-  | { type: "INVALID"; reason: moves.InvalidReason; message: string; now: number }
-  /** Its jobs, and its places in concurrency groups, as their machines left them. */
-  | ({ type: "JOBS" } & moves.Members)
-  /** Derived: every job ended well (see derive.ts); `outputs` are the run's own. */
-  | { type: "JOBS_SUCCEEDED"; outputs?: Record<string, string>; now: number }
-  /** Every job ended well, but an output of the run has no value or does not fit. */
-  | { type: "OUTPUTS_FAILED"; reason: OutputsFailedReason; message: string; now: number }
-  /** Derived: every job ended, not all of them well. */
-  | { type: "JOB_FAILED"; outputs?: Record<string, string>; now: number }
-  /** Derived: it is stopping and every job has ended. */
-  | { type: "JOBS_ENDED"; outputs?: Record<string, string>; now: number }
-  /** It has taken longer than spec.timeout. */
-  | { type: "TIME_OUT"; message: string; outputs?: Record<string, string>; now: number }
-  /** Somebody wants it to end; jobs that clean up may still run. `bySpec`: asked for by spec.shutdown. */
-  | { type: "STOP"; message: string; bySpec?: true; now: number }
-  /** Somebody wants it to end at once. */
-  | { type: "TERMINATE"; message: string; outputs?: Record<string, string>; bySpec?: true; now: number }
-  /** Nothing new is to start. */
-  | { type: "SUSPEND"; now: number }
-  /** It is to go on. */
-  | { type: "RESUME"; now: number }
-  /** spec.suspend is true, and was not when it was last honoured. */
-  | { type: "SPEC_SUSPEND"; now: number }
-  /** spec.suspend is not true any more. */
-  | { type: "SPEC_RESUME"; now: number }
-  /**
-   * It is to go on after its end: `jobs` with another attempt of each that runs again; `inputs` are those of the new attempt, if it has
-   * others; `suspend` and `shutdown` as the spec has them.
-   */
-  | {
-      type: "RETRY";
-      jobs: Record<string, JobStatus>;
-      inputs?: Record<string, unknown>;
-      suspend?: boolean;
-      shutdown?: moves.Shutdown;
-      now: number;
-    }
-  /** What this pass made of WorkflowActions: to be stored together with the effects. */
-  | { type: "RECORD_ACTIONS"; records: readonly AppliedAction[] }
-  /** Recorded actions whose own status is written, or that are gone, as a live read has confirmed. */
-  | { type: "FORGET_ACTIONS"; uids: readonly string[] }
-  /** A running job waits for a place for its files. */
-  | { type: "WORKSPACE_WAITS"; message: string; now: number }
-  /** No running job waits for that any more. */
-  | { type: "WORKSPACE_READY"; now: number };
-
-export type WorkflowRunEffect =
-  /** Create the frozen copy of the templates that are referenced. */
-  { type: "createSnapshot"; name: string };
+export type { WorkflowRunEffect, WorkflowRunEvent };
 
 export interface WorkflowRunContext {
   /** Everything of the status but the phase, which is the state. */
@@ -108,103 +55,7 @@ const charts = setup({
   },
 });
 
-/** In every state: actions are stored with their outcome before they are told, and forgotten afterwards. */
-const recordedActions = charts.createStateConfig({
-  on: {
-    RECORD_ACTIONS: {
-      actions: write(moves.record),
-      description: "What was made of WorkflowActions is stored, before they are told.",
-      meta: { writer: "controller" },
-    },
-    FORGET_ACTIONS: {
-      guard: { type: "knowsAny", params: ({ event }) => event },
-      actions: write(moves.forgetActions),
-      description: "Actions that were told, or are gone, need no record any more.",
-      meta: { writer: "controller" },
-    },
-  },
-}).on;
-
-/** While it has jobs that move. */
-const movingJobs = charts.createStateConfig({
-  on: {
-    JOBS: {
-      guard: { type: "jobsChanged", params: ({ event }) => event },
-      actions: write(moves.setJobs),
-      description: "A job moved.",
-      meta: { writer: "controller" },
-    },
-  },
-}).on;
-
-/** As long as jobs may wait for a place for their files; those that clean up, too. */
-const placesForFiles = charts.createStateConfig({
-  on: {
-    WORKSPACE_WAITS: {
-      guard: { type: "waitIsNews", params: ({ event }) => event },
-      actions: write(moves.waitForWorkspace),
-      description: "A running job waits for a place for its files.",
-      meta: { writer: "controller", reason: "WorkspaceCapacity" },
-    },
-    WORKSPACE_READY: {
-      guard: "waited",
-      actions: write(moves.endWaiting),
-      description: "No running job waits for that any more.",
-      meta: { writer: "controller", reason: "WorkspaceAvailable" },
-    },
-  },
-}).on;
-
-/** As long as nobody has asked it to end, suspended or not. */
-const whileOpen = charts.createStateConfig({
-  on: {
-    TIME_OUT: [
-      {
-        guard: "aJobIsActive",
-        target: "Stopping",
-        actions: write(moves.stop, { reason: "TimedOut" }),
-        description: "It took longer than spec.timeout: jobs at work are asked to end, the others are skipped.",
-        meta: { writer: "controller", reason: "TimedOut" },
-      },
-      {
-        target: "Failed",
-        actions: write(moves.fail, { reason: "TimedOut" }),
-        description: "It took longer than spec.timeout, and no job is at work.",
-        meta: { writer: "controller", reason: "TimedOut" },
-      },
-    ],
-    STOP: {
-      target: "Stopping",
-      actions: write(moves.shutDown, { shutdown: "Stop" }),
-      description: "It is stopped: jobs at work are asked to end, jobs that clean up may run, the others are skipped.",
-      meta: { writer: "controller", reason: "Stopped" },
-    },
-    TERMINATE: [
-      {
-        guard: "aJobIsActive",
-        target: "Stopping",
-        actions: write(moves.shutDown, { shutdown: "Terminate" }),
-        description: "It is terminated: jobs at work are asked to end, the others are skipped.",
-        meta: { writer: "controller", reason: "Terminated" },
-      },
-      {
-        target: "Failed",
-        actions: write(moves.shutDownNow, { shutdown: "Terminate" }),
-        description: "It is terminated, and no job is at work.",
-        meta: { writer: "controller", reason: "Terminated" },
-      },
-    ],
-    ...recordedActions,
-    ...placesForFiles,
-  },
-}).on;
-
-/** The life of a WorkflowRun: its phase follows from its jobs. */
-export const workflowRunMachine = charts.createMachine({
-  id: "workflow-run",
-  description: "A WorkflowRun is a graph of jobs; it has ended when all of them have.",
-  context: { status: {} },
-  initial: "Pending",
+const chart = charts.createStateConfig({
   states: {
     Pending: {
       description: "Its graph is not known yet: templates are fetched, checked and frozen.",
@@ -265,7 +116,6 @@ export const workflowRunMachine = charts.createMachine({
           description: "spec.suspend was taken away before it began.",
           meta: { writer: "controller", reason: "Resumed" },
         },
-        ...recordedActions,
         INVALID: {
           target: "Failed",
           actions: write(moves.fail),
@@ -274,133 +124,196 @@ export const workflowRunMachine = charts.createMachine({
         },
       },
     },
-    Running: {
-      description: "Jobs are at work or wait for their turn.",
-      on: {
-        ...movingJobs,
-        JOBS_SUCCEEDED: {
-          guard: "everyJobSucceeded",
-          target: "Succeeded",
-          actions: write(moves.succeed),
-          description: "Every job ended well; the outputs of the run are recorded.",
-          meta: { writer: "controller", reason: "RunCompleted" },
+    begun: {
+      description: "It has jobs that move; those that clean up, too.",
+      states: {
+        open: {
+          description: "As long as nobody has asked it to end, suspended or not.",
+          states: {
+            Running: {
+              description: "Jobs are at work or wait for their turn.",
+              on: {
+                JOBS_SUCCEEDED: {
+                  guard: "everyJobSucceeded",
+                  target: "Succeeded",
+                  actions: write(moves.succeed),
+                  description: "Every job ended well; the outputs of the run are recorded.",
+                  meta: { writer: "controller", reason: "RunCompleted" },
+                },
+                OUTPUTS_FAILED: {
+                  guard: "everyJobSucceeded",
+                  target: "Failed",
+                  actions: write(moves.fail),
+                  description: "Every job ended well, but an output of the run has no value or does not fit.",
+                  meta: { writer: "controller", reason: outputsFailedReasons },
+                },
+                JOB_FAILED: {
+                  guard: "aJobFailed",
+                  target: "Failed",
+                  actions: write(moves.failByJob),
+                  description: "Every job ended, not all of them well.",
+                  meta: { writer: "controller", reason: ["JobFailed", "WorkspaceLost", ...cannotStartReasons] },
+                },
+                SUSPEND: {
+                  target: "Suspended",
+                  actions: write(moves.suspend),
+                  description: "Nothing new is started; what runs goes on.",
+                  meta: { writer: "controller", reason: "Suspended" },
+                },
+                SPEC_SUSPEND: {
+                  guard: "specDidNotSuspend",
+                  target: "Suspended",
+                  actions: write(moves.followSpec, { wanted: true }),
+                  description: "Nothing new is started, as spec.suspend says.",
+                  meta: { writer: "controller", reason: "Suspended" },
+                },
+                SPEC_RESUME: {
+                  guard: "specSuspended",
+                  actions: write(moves.followSpec, { wanted: false }),
+                  description: "spec.suspend was taken away; it was resumed before.",
+                  meta: { writer: "controller" },
+                },
+              },
+            },
+            Suspended: {
+              description: "Jobs at work go on and nothing new is started; it ends when it was resumed, or is stopped.",
+              on: {
+                RESUME: {
+                  target: "Running",
+                  actions: write(moves.resume),
+                  description: "It goes on.",
+                  meta: { writer: "controller", reason: "Resumed" },
+                },
+                SPEC_SUSPEND: {
+                  guard: "specDidNotSuspend",
+                  actions: write(moves.followSpec, { wanted: true }),
+                  description: "spec.suspend says so, too.",
+                  meta: { writer: "controller" },
+                },
+                SPEC_RESUME: {
+                  guard: "specSuspended",
+                  target: "Running",
+                  actions: write(moves.followSpec, { wanted: false }),
+                  description: "It goes on, as spec.suspend says.",
+                  meta: { writer: "controller", reason: "Resumed" },
+                },
+              },
+            },
+          },
+          on: {
+            TIME_OUT: [
+              {
+                guard: "aJobIsActive",
+                target: "Stopping",
+                actions: write(moves.stop, { reason: "TimedOut" }),
+                description: "It took longer than spec.timeout: jobs at work are asked to end, the others are skipped.",
+                meta: { writer: "controller", reason: "TimedOut" },
+              },
+              {
+                target: "Failed",
+                actions: write(moves.fail, { reason: "TimedOut" }),
+                description: "It took longer than spec.timeout, and no job is at work.",
+                meta: { writer: "controller", reason: "TimedOut" },
+              },
+            ],
+            STOP: {
+              target: "Stopping",
+              actions: write(moves.shutDown, { shutdown: "Stop" }),
+              description:
+                "It is stopped: jobs at work are asked to end, jobs that clean up may run, the others are skipped.",
+              meta: { writer: "controller", reason: "Stopped" },
+            },
+            TERMINATE: [
+              {
+                guard: "aJobIsActive",
+                target: "Stopping",
+                actions: write(moves.shutDown, { shutdown: "Terminate" }),
+                description: "It is terminated: jobs at work are asked to end, the others are skipped.",
+                meta: { writer: "controller", reason: "Terminated" },
+              },
+              {
+                target: "Failed",
+                actions: write(moves.shutDownNow, { shutdown: "Terminate" }),
+                description: "It is terminated, and no job is at work.",
+                meta: { writer: "controller", reason: "Terminated" },
+              },
+            ],
+          },
         },
-        OUTPUTS_FAILED: {
-          guard: "everyJobSucceeded",
-          target: "Failed",
-          actions: write(moves.fail),
-          description: "Every job ended well, but an output of the run has no value or does not fit.",
-          meta: { writer: "controller", reason: outputsFailedReasons },
+        Stopping: {
+          description: "Jobs at work were asked to end and have not all ended yet.",
+          on: {
+            SUSPEND: {
+              guard: "isNotSuspended",
+              actions: write(moves.suspend),
+              description: "It ends all the same; that it is suspended is noted.",
+              meta: { writer: "controller", reason: "Suspended" },
+            },
+            RESUME: {
+              guard: "isSuspended",
+              actions: write(moves.resume),
+              description: "The mark is taken away; it ends all the same.",
+              meta: { writer: "controller", reason: "Resumed" },
+            },
+            SPEC_SUSPEND: {
+              guard: "specDidNotSuspend",
+              actions: write(moves.followSpec, { wanted: true }),
+              description: "It ends all the same; spec.suspend is noted.",
+              meta: { writer: "controller", reason: "Suspended" },
+            },
+            SPEC_RESUME: {
+              guard: "specSuspended",
+              actions: write(moves.followSpec, { wanted: false }),
+              description: "It ends all the same; spec.suspend is noted.",
+              meta: { writer: "controller", reason: "Resumed" },
+            },
+            TIME_OUT: {
+              guard: "cleansUp",
+              actions: write(moves.stop, { reason: "TimedOut" }),
+              description:
+                "It was stopped, and jobs that clean up took longer than spec.timeout: they are asked to end.",
+              meta: { writer: "controller", reason: "TimedOut" },
+            },
+            STOP: {
+              guard: "notAskedToEnd",
+              actions: write(moves.shutDown, { shutdown: "Stop" }),
+              description: "It is ending already, for lack of time: that it is to stop is noted.",
+              meta: { writer: "controller" },
+            },
+            TERMINATE: {
+              guard: "notTerminated",
+              actions: write(moves.shutDown, { shutdown: "Terminate" }),
+              description: "It is ending already, and now at once.",
+              meta: { writer: "controller", reason: "Terminated" },
+            },
+            JOBS_ENDED: {
+              guard: "everyJobEnded",
+              target: "Failed",
+              actions: write(moves.stopped),
+              description: "No job is at work or is to clean up any more.",
+              meta: { writer: "controller", reason: cancelReasons },
+            },
+          },
         },
-        JOB_FAILED: {
-          guard: "aJobFailed",
-          target: "Failed",
-          actions: write(moves.failByJob),
-          description: "Every job ended, not all of them well.",
-          meta: { writer: "controller", reason: ["JobFailed", "WorkspaceLost", ...cannotStartReasons] },
-        },
-        SUSPEND: {
-          target: "Suspended",
-          actions: write(moves.suspend),
-          description: "Nothing new is started; what runs goes on.",
-          meta: { writer: "controller", reason: "Suspended" },
-        },
-        SPEC_SUSPEND: {
-          guard: "specDidNotSuspend",
-          target: "Suspended",
-          actions: write(moves.followSpec, { wanted: true }),
-          description: "Nothing new is started, as spec.suspend says.",
-          meta: { writer: "controller", reason: "Suspended" },
-        },
-        SPEC_RESUME: {
-          guard: "specSuspended",
-          actions: write(moves.followSpec, { wanted: false }),
-          description: "spec.suspend was taken away; it was resumed before.",
-          meta: { writer: "controller" },
-        },
-        ...whileOpen,
       },
-    },
-    Suspended: {
-      description: "Jobs at work go on and nothing new is started; it ends when it was resumed, or is stopped.",
       on: {
-        ...movingJobs,
-        RESUME: {
-          target: "Running",
-          actions: write(moves.resume),
-          description: "It goes on.",
-          meta: { writer: "controller", reason: "Resumed" },
-        },
-        SPEC_SUSPEND: {
-          guard: "specDidNotSuspend",
-          actions: write(moves.followSpec, { wanted: true }),
-          description: "spec.suspend says so, too.",
+        JOBS: {
+          guard: { type: "jobsChanged", params: ({ event }) => event },
+          actions: write(moves.setJobs),
+          description: "A job moved.",
           meta: { writer: "controller" },
         },
-        SPEC_RESUME: {
-          guard: "specSuspended",
-          target: "Running",
-          actions: write(moves.followSpec, { wanted: false }),
-          description: "It goes on, as spec.suspend says.",
-          meta: { writer: "controller", reason: "Resumed" },
+        WORKSPACE_WAITS: {
+          guard: { type: "waitIsNews", params: ({ event }) => event },
+          actions: write(moves.waitForWorkspace),
+          description: "A running job waits for a place for its files.",
+          meta: { writer: "controller", reason: "WorkspaceCapacity" },
         },
-        ...whileOpen,
-      },
-    },
-    Stopping: {
-      description: "Jobs at work were asked to end and have not all ended yet.",
-      on: {
-        ...movingJobs,
-        SUSPEND: {
-          guard: "isNotSuspended",
-          actions: write(moves.suspend),
-          description: "It ends all the same; that it is suspended is noted.",
-          meta: { writer: "controller", reason: "Suspended" },
-        },
-        RESUME: {
-          guard: "isSuspended",
-          actions: write(moves.resume),
-          description: "The mark is taken away; it ends all the same.",
-          meta: { writer: "controller", reason: "Resumed" },
-        },
-        SPEC_SUSPEND: {
-          guard: "specDidNotSuspend",
-          actions: write(moves.followSpec, { wanted: true }),
-          description: "It ends all the same; spec.suspend is noted.",
-          meta: { writer: "controller", reason: "Suspended" },
-        },
-        SPEC_RESUME: {
-          guard: "specSuspended",
-          actions: write(moves.followSpec, { wanted: false }),
-          description: "It ends all the same; spec.suspend is noted.",
-          meta: { writer: "controller", reason: "Resumed" },
-        },
-        TIME_OUT: {
-          guard: "cleansUp",
-          actions: write(moves.stop, { reason: "TimedOut" }),
-          description: "It was stopped, and jobs that clean up took longer than spec.timeout: they are asked to end.",
-          meta: { writer: "controller", reason: "TimedOut" },
-        },
-        STOP: {
-          guard: "notAskedToEnd",
-          actions: write(moves.shutDown, { shutdown: "Stop" }),
-          description: "It is ending already, for lack of time: that it is to stop is noted.",
-          meta: { writer: "controller" },
-        },
-        TERMINATE: {
-          guard: "notTerminated",
-          actions: write(moves.shutDown, { shutdown: "Terminate" }),
-          description: "It is ending already, and now at once.",
-          meta: { writer: "controller", reason: "Terminated" },
-        },
-        ...recordedActions,
-        ...placesForFiles,
-        JOBS_ENDED: {
-          guard: "everyJobEnded",
-          target: "Failed",
-          actions: write(moves.stopped),
-          description: "No job is at work or is to clean up any more.",
-          meta: { writer: "controller", reason: cancelReasons },
+        WORKSPACE_READY: {
+          guard: "waited",
+          actions: write(moves.endWaiting),
+          description: "No running job waits for that any more.",
+          meta: { writer: "controller", reason: "WorkspaceAvailable" },
         },
       },
     },
@@ -414,7 +327,6 @@ export const workflowRunMachine = charts.createMachine({
           description: "Jobs that succeeded run again: the next attempt begins.",
           meta: { writer: "controller", reopens: true },
         },
-        ...recordedActions,
       },
     },
     Failed: {
@@ -427,10 +339,32 @@ export const workflowRunMachine = charts.createMachine({
           description: "Jobs that have something left to do run again: the next attempt begins.",
           meta: { writer: "controller", reopens: true },
         },
-        ...recordedActions,
       },
     },
   },
+  // In every state: actions are stored with their outcome before they are told, and forgotten afterwards.
+  on: {
+    RECORD_ACTIONS: {
+      actions: write(moves.record),
+      description: "What was made of WorkflowActions is stored, before they are told.",
+      meta: { writer: "controller" },
+    },
+    FORGET_ACTIONS: {
+      guard: { type: "knowsAny", params: ({ event }) => event },
+      actions: write(moves.forgetActions),
+      description: "Actions that were told, or are gone, need no record any more.",
+      meta: { writer: "controller" },
+    },
+  },
+});
+
+/** The life of a WorkflowRun: its phase follows from its jobs. */
+export const workflowRunMachine = charts.createMachine({
+  id: "workflow-run",
+  description: "A WorkflowRun is a graph of jobs; it has ended when all of them have.",
+  context: { status: {} },
+  initial: "Pending",
+  states: flatten(chart),
 });
 
 export type WorkflowRunSnapshot = SnapshotFrom<typeof workflowRunMachine>;

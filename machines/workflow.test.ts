@@ -41,7 +41,7 @@ function moveRun(status: WorkflowRunStatus | undefined, ...events: WorkflowRunEv
 }
 
 const ordered = moveStep(newStep("test"), { type: "START", runName: "r1", now }).status;
-const seen = moveStep(ordered, { type: "RUN_SEEN", startTime: time }).status;
+const seen = moveStep(ordered, { type: "CHILD_SEEN", startTime: time }).status;
 
 test("a step records the name of its Run and orders it", () => {
   const { status, effects } = moveStep(newStep("test"), { type: "START", runName: "r1", now });
@@ -50,11 +50,11 @@ test("a step records the name of its Run and orders it", () => {
 });
 
 test("a Run that was ordered and never seen is ordered again; one that was seen was deleted", () => {
-  expect(moveStep(ordered, { type: "RUN_MISSING", now })).toEqual({
+  expect(moveStep(ordered, { type: "CHILD_MISSING", now })).toEqual({
     status: ordered,
     effects: [{ type: "createRun", step: "test", runName: "r1" }],
   });
-  expect(moveStep(seen, { type: "RUN_MISSING", now }).status).toMatchObject({
+  expect(moveStep(seen, { type: "CHILD_MISSING", now }).status).toMatchObject({
     phase: "Failed",
     reason: "ChildDeleted",
   });
@@ -83,20 +83,20 @@ test("a Run that is replaced is deleted under its old name before the new one is
 });
 
 test("what the Run waits for is shown and goes when it runs", () => {
-  const waits = moveStep(ordered, { type: "RUN_SEEN", startTime: time, reason: "WorkspaceNotBound", message }).status;
+  const waits = moveStep(ordered, { type: "CHILD_SEEN", startTime: time, reason: "WorkspaceNotBound", message }).status;
   expect(waits).toMatchObject({ reason: "WorkspaceNotBound", message, startTime: time });
-  const runs = moveStep(waits, { type: "RUN_SEEN", startTime: "2026-07-06T12:00:09.000000Z" }).status;
+  const runs = moveStep(waits, { type: "CHILD_SEEN", startTime: "2026-07-06T12:00:09.000000Z" }).status;
   expect(runs).toEqual(seen);
 });
 
 test("the times of a step are those of its Run", () => {
   const [startTime, completionTime] = ["2026-07-06T12:00:01.000000Z", "2026-07-06T12:00:02.000000Z"];
-  const { status } = moveStep(seen, { type: "RUN_SUCCEEDED", exitCode: 0, startTime, completionTime, now });
+  const { status } = moveStep(seen, { type: "CHILD_SUCCEEDED", exitCode: 0, startTime, completionTime, now });
   expect(status).toMatchObject({ phase: "Succeeded", exitCode: 0, startTime, completionTime });
 });
 
 test("a Run that somebody cancelled fails its step, unless the workflow had asked for it", () => {
-  const ended: StepEvent = { type: "RUN_CANCELLED", message, now };
+  const ended: StepEvent = { type: "CHILD_CANCELLED", message, now };
   expect(moveStep(seen, ended).status).toMatchObject({ phase: "Failed", reason: "Cancelled" });
   expect(moveStep(seen, { type: "CANCEL" }, ended)).toMatchObject({
     status: { phase: "Cancelled", reason: "Cancelled" },
@@ -106,7 +106,7 @@ test("a Run that somebody cancelled fails its step, unless the workflow had aske
 
 const queued = moveJob(newJob(), { type: "READY", steps: ["test", "package"], now }).status;
 const working = moveJob(queued, { type: "START", now }).status;
-const failedStep = moveStep(seen, { type: "RUN_FAILED", reason: "ExitNonZero", message: "exit code 3", now }).status;
+const failedStep = moveStep(seen, { type: "CHILD_FAILED", reason: "ExitNonZero", message: "exit code 3", now }).status;
 
 test("a job lists its steps and orders its workspace when it becomes ready", () => {
   expect(moveJob(newJob(), { type: "READY", steps: ["test"], now })).toEqual({
@@ -147,7 +147,7 @@ test("a job fails by its step once all have ended, and its own continue-on-error
 
 test("a job quotes the first line of what a step says: the step has the rest", () => {
   const said = "exit code 3: one\ntwo";
-  const bad = moveStep(seen, { type: "RUN_FAILED", reason: "ExitNonZero", message: said, now }).status;
+  const bad = moveStep(seen, { type: "CHILD_FAILED", reason: "ExitNonZero", message: said, now }).status;
   const { status } = moveJob(working, { type: "STEPS", steps: [bad] }, { type: "STEP_FAILED", now });
   expect(status.message).toBe("step test did not succeed (ExitNonZero: exit code 3: one …)");
 });
@@ -161,7 +161,7 @@ test("a job does not end by an event that its steps do not bear out", () => {
 
 test("lost files fail a job only when another step would need them", () => {
   const lost: JobEvent = { type: "WORKSPACE_LOST", message, now };
-  const done = moveStep(seen, { type: "RUN_SUCCEEDED", exitCode: 0, now }).status;
+  const done = moveStep(seen, { type: "CHILD_SUCCEEDED", exitCode: 0, now }).status;
   const atWork: JobEvent = { type: "STEPS", steps: [seen, newStep("package")] };
   const between: JobEvent = { type: "STEPS", steps: [done, newStep("package")] };
   const all: JobEvent = { type: "STEPS", steps: [done, { ...done, name: "package" }] };
@@ -176,7 +176,7 @@ test("a workspace that was lost unused is replaced under another name, one that 
     status: { phase: "Queued", collision: 1 },
     effects: [{ type: "createWorkspace", attempt: 1, collision: 1 }],
   });
-  const done = moveStep(seen, { type: "RUN_SUCCEEDED", exitCode: 0, now }).status;
+  const done = moveStep(seen, { type: "CHILD_SUCCEEDED", exitCode: 0, now }).status;
   expect(moveJob(working, { type: "STEPS", steps: [done, newStep("package")] }, replace).effects).toEqual([]);
 });
 
@@ -187,7 +187,7 @@ test("a job that cannot go on ends its step first and is Failed then, not Cancel
     { type: "WORKSPACE_REFUSED", message: "quota exceeded", now },
   );
   expect(status).toMatchObject({ phase: "Stopping", reason: "ChildRefused", message: "quota exceeded" });
-  const gone = moveStep(ordered, { type: "CANCEL" }, { type: "RUN_MISSING", now }).status;
+  const gone = moveStep(ordered, { type: "CANCEL" }, { type: "CHILD_MISSING", now }).status;
   const ended = moveJob(
     status,
     { type: "STEPS", steps: [gone, newStep("package")] },

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { systemRandom } from "#kube/system.ts";
 import { systemClock } from "#kube/system-clock.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ExecutionId, ExecutorUnavailableError, executionKey } from "#runtime/executor-client.ts";
 import { describeExecutorContract } from "#runtime/executor-contract.ts";
-import { SimulatedExecutor, type SimulatedExecutorOptions } from "#runtime/simulated-executor.ts";
-import type { SimulatedProgram } from "#runtime/simulated-program.ts";
+import { SimulatedExecutor, type SimulatedExecutorOptions } from "#runtime/testing/simulated-executor.ts";
+import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 
 describeExecutorContract("the simulated executor", async () => {
   const programs = new Map<string, SimulatedProgram>();

@@ -6,7 +6,7 @@ import { type FaultKind, faultKinds } from "#test/simulation/faults.ts";
 import { simulate } from "#test/simulation/simulate.ts";
 import { namesOf, wholeNumber } from "./options.ts";
 import { Ledger } from "./sim/ledger.ts";
-import { type Outcome, outcomeOf } from "./sim/outcome.ts";
+import { outcomeOf, type SeedResult } from "./sim/outcome.ts";
 import { runWorlds } from "./sim/pool.ts";
 import { progressLine } from "./sim/progress.ts";
 
@@ -49,18 +49,18 @@ const maxExplained = 2;
 /** Time between two lines of progress, in milliseconds. */
 const progressMs = 10_000;
 
-const violationsOf = ({ seed, violations }: Outcome) =>
+const violationsOf = ({ seed, violations }: SeedResult) =>
   violations.map(({ rule, subject, details }) => `seed ${seed}: ${rule}: ${subject}: ${details}`).join("\n");
 
 const begun = performance.now();
-const failures: Outcome[] = [];
+const failures: SeedResult[] = [];
 const faults = new Map<string, number>();
 const seen = new Map<string, number>();
 let done = 0;
 let lasted = 0;
 let told = begun;
 
-async function take(outcome: Outcome): Promise<void> {
+async function take(outcome: SeedResult): Promise<void> {
   const { seed, violations } = outcome;
   done++;
   lasted += outcome.lasted;

@@ -149,8 +149,10 @@ function refusal(review: Review, verdict: Exclude<Verdict, { kind: "admitted" }>
   switch (verdict.kind) {
     case "invalid":
       return invalid(review, verdict.errors);
-    case "forbidden":
-      return denied(review, 403, "Forbidden", `is forbidden: ${verdict.message}`);
+    case "forbidden": {
+      const status = denied(review, 403, "Forbidden", `is forbidden: ${verdict.message}`);
+      return { ...status, details: { ...status.details, ...(verdict.causes && { causes: verdict.causes }) } };
+    }
     // The API server makes a Retry-After of the seconds: without one clients give up.
     case "undecided": {
       const status = denied(review, 503, "ServiceUnavailable", `cannot be admitted now: ${verdict.message}`);

@@ -1,3 +1,4 @@
+import type { Cause } from "#api/causes.ts";
 import type { FieldError } from "#api/field-error.ts";
 
 /** What becomes of a request. */
@@ -10,7 +11,7 @@ export type Verdict =
   /** The object is wrong, whoever sends it. */
   | { readonly kind: "invalid"; readonly errors: readonly FieldError[] }
   /** This requester may not do that. */
-  | { readonly kind: "forbidden"; readonly message: string }
+  | { readonly kind: "forbidden"; readonly message: string; readonly causes?: Cause[] }
   /** Whether the requester may do that could not be found out. Refused, since a permission is never assumed. */
   | { readonly kind: "undecided"; readonly message: string };
 

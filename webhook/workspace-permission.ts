@@ -1,3 +1,4 @@
+import { causes } from "#api/causes.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { invalid } from "#api/validation/rule.ts";
@@ -106,7 +107,11 @@ function refused({ username }: Requester, namespace: string, name: string, why: 
   const { verb, resource, subresource } = useOfWorkspace;
   const right = `the verb "${verb}" on ${resource}/${subresource}`;
   const message = `user "${username}" may not use PersistentWorkspace ${name} in namespace ${namespace}; it takes ${right}`;
-  return { kind: "forbidden", message: why === "" ? message : `${message}: ${why}` };
+  return {
+    kind: "forbidden",
+    message: why === "" ? message : `${message}: ${why}`,
+    ...causes({ WorkspaceForbidden: `${namespace}/${name}` }),
+  };
 }
 
 const undecided = (why: string): Verdict => ({

@@ -83,7 +83,7 @@ export function childRun(input: ChildRunInput): ChildRunResult {
       workspace: { name: input.workspace, kind: "PersistentWorkspace", apiGroup: apiVersion },
       ...(inputs.length === 0 ? {} : { artifactInputs: [...inputs] }),
       ...(variables.length === 0 ? {} : { env: variables }),
-      ...(step.timeoutMs === undefined ? {} : { timeout: formatDuration(step.timeoutMs) }),
+      ...(step.timeout === undefined ? {} : { timeout: step.timeout }),
       ...(step.retry === undefined
         ? {}
         : { retryPolicy: { maxAttempts: step.retry.attempts, backoff: formatDuration(step.retry.backoffMs) } }),

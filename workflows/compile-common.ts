@@ -1,6 +1,6 @@
 import { parseDuration } from "#api/duration.ts";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
-import { maxBackoffMs } from "#api/runs.ts";
+import { defaultBackoffMs, maxBackoffMs } from "#api/runs.ts";
 import { checkDuration } from "#api/validation/duration.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { type Condition, type ConditionResult, compileCondition } from "./expressions/compile.ts";
@@ -8,12 +8,11 @@ import type { Scope } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import type { Flag, RetryPlan } from "./plan.ts";
 
-/** Milliseconds before the second attempt where `backoff` is absent, as for Runs. */
-const defaultBackoffMs = 1000;
-
 /** What jobs and steps have in common, compiled. */
 export interface CommonPlan {
   readonly if?: Condition;
+  /** As it is written, for a child and for people; and in milliseconds. */
+  readonly timeout?: string;
   readonly timeoutMs?: number;
   readonly continueOnError: Flag;
   readonly retry?: RetryPlan;
@@ -48,7 +47,7 @@ export function compileCommon(
   const backoffMs = parseDuration(retry?.backoff) ?? defaultBackoffMs;
   const common = {
     ...(asked?.ok === true ? { if: asked.condition } : {}),
-    ...(timeoutMs === undefined ? {} : { timeoutMs }),
+    ...(timeout === undefined || timeoutMs === undefined ? {} : { timeout, timeoutMs }),
     continueOnError: going.flag,
     ...(retry === undefined ? {} : { retry: { attempts: retry.attempts, backoffMs } }),
   };

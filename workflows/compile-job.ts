@@ -146,7 +146,7 @@ function* compileStepsWork(
   const withArtifacts = steps.map((step): StepPlan => {
     const spec = specs[step.index];
     if (spec?.artifacts === undefined) return step;
-    const { references, errors: wrong } = checkArtifacts(spec, id, step.path, jobs, graph, scopes.head);
+    const { references, errors: wrong } = checkArtifacts(spec, id, step.path, { jobs, graph }, scopes.head);
     errors.push(...wrong);
     return { ...step, artifacts: references };
   });

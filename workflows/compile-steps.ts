@@ -1,3 +1,5 @@
+import { JobSpec } from "#api/kinds/job.ts";
+import { boundOf } from "#api/schema.ts";
 import { invalid } from "#api/validation/rule.ts";
 import type { Work } from "#api/work.ts";
 import { compileCommon } from "./compile-common.ts";
@@ -12,8 +14,8 @@ import type { Language } from "./script/language.ts";
 import { compileWork } from "./steps/kinds.ts";
 import type { Uses } from "./uses.ts";
 
-/** Most steps of a job or an Action; the schema has the same. */
-export const maxSteps = 128;
+/** Most steps of a job or an Action. */
+export const maxSteps = boundOf(JobSpec.properties.steps);
 
 /** What the steps of a job or an Action stand in. */
 export interface Surroundings {

@@ -1,4 +1,5 @@
-import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { boundOf } from "#api/schema.ts";
 import { invalid, tooLong } from "#api/validation/rule.ts";
 import { finish, type Work } from "#api/work.ts";
 import { compileConcurrency } from "./compile-concurrency.ts";
@@ -22,8 +23,8 @@ import type { Uses } from "./uses.ts";
 export { compileAction, compilingAction } from "./compile-action.ts";
 export type { ActionPlan, Compiled, JobPlan, StepPlan, Where, WorkflowPlan } from "./plan.ts";
 
-/** Most jobs of a workflow; the schema has the same. */
-export const maxJobs = 64;
+/** Most jobs of a workflow. */
+export const maxJobs = boundOf(WorkflowSpec.properties.jobs);
 
 type Spec = WorkflowSpec;
 

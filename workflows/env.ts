@@ -1,5 +1,6 @@
-import type { EnvVar } from "#api/kinds/run.ts";
+import { type EnvVar, RunSpec } from "#api/kinds/run.ts";
 import { workflowSecrets } from "#api/labels.ts";
+import { boundOf } from "#api/schema.ts";
 import type { Expression } from "./expressions/compile.ts";
 import { type ContextValues, evaluateExpression, evaluateTemplate } from "./expressions/evaluate.ts";
 import { limits } from "./expressions/limits.ts";
@@ -45,8 +46,8 @@ export type Variables =
   | { readonly ok: true; readonly variables: EnvVar[] }
   | { readonly ok: false; readonly message: string };
 
-/** Most variables of a Run (as in its schema). */
-const maxVariables = 256;
+/** Most variables of a Run. */
+const maxVariables = boundOf(RunSpec.properties.env);
 
 /** Everything that a script gets as environment: the variables of `env`, and those that stand for its expressions. */
 export function scriptVariables(script: Script, values: ContextValues, env: Env): Variables {

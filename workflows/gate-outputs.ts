@@ -1,8 +1,9 @@
+import { type Cause, causes } from "#api/causes.ts";
 import type { GateOutput } from "./plan.ts";
 
 export type GateOutputs =
   | { readonly ok: true; readonly outputs: Record<string, string> }
-  | { readonly ok: false; readonly message: string };
+  | { readonly ok: false; readonly message: string; readonly causes: Cause[] };
 
 /**
  * The outputs of a gate that opens: what is supplied, else the defaults. All of them, or what is missing or not expected.
@@ -18,18 +19,28 @@ export function gateOutputs(
   const unknown = Object.keys(supplied).find((name) => !declared.has(name));
   if (unknown !== undefined) {
     const known = names.length === 0 ? "it has none" : `it has ${names.join(", ")}`;
-    return { ok: false, message: `gate ${gate} does not expect the output "${unknown}": ${known}` };
+    return {
+      ok: false,
+      message: `gate ${gate} does not expect the output "${unknown}": ${known}`,
+      ...causes({ Gate: gate }),
+    };
   }
   const outputs: Record<string, string> = {};
   for (const [name, { default: fallback, options }] of declared) {
     const value = Object.hasOwn(supplied, name) ? supplied[name] : fallback;
+    const about = causes({ Gate: gate, GateOutput: name.slice(0, 256) });
     if (value === undefined) {
-      return { ok: false, message: `gate ${gate} needs the output "${name}", which has no default: supply it` };
+      return {
+        ok: false,
+        message: `gate ${gate} needs the output "${name}", which has no default: supply it`,
+        ...about,
+      };
     }
     if (options !== undefined && !options.includes(value)) {
       return {
         ok: false,
         message: `gate ${gate}: "${value}" is no option of the output "${name}": ${options.join(", ")}`,
+        ...about,
       };
     }
     outputs[name] = value;

@@ -1,8 +1,10 @@
+import { JobStatus } from "#api/kinds/workflow-run.ts";
+import { boundOf } from "#api/schema.ts";
 import type { Template } from "./expressions/compile.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 
 /** Characters of one output, and of all of them together (as outputs of Runs). */
-const maxOutput = 8192;
+const maxOutput = boundOf(JobStatus.properties.outputs.additionalProperties);
 const maxOutputs = 65_536;
 
 export type OutputsResult =

@@ -75,6 +75,8 @@ export interface StepPlan {
   /** Without it: success(). */
   readonly if?: Condition;
   readonly env: EnvPlan;
+  /** As it is written, which is what its Run gets. */
+  readonly timeout?: string;
   readonly timeoutMs?: number;
   /** Default false. */
   readonly continueOnError: Flag;

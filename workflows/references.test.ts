@@ -37,7 +37,7 @@ const jobs: Record<string, JobSpec> = {
 const { graph } = buildGraph(plainJobs({ jobs }), "spec.jobs");
 
 const check = (...artifacts: { from: string; path: string }[]) =>
-  checkArtifacts({ name: "s", run: "true", artifacts }, "deploy", "spec.jobs.deploy.steps[0]", jobs, graph, scope);
+  checkArtifacts({ name: "s", run: "true", artifacts }, "deploy", "spec.jobs.deploy.steps[0]", { jobs, graph }, scope);
 
 test("artifacts of a direct need are taken", () => {
   expect(

@@ -39,8 +39,7 @@ export function checkArtifacts(
   step: StepSpec,
   jobId: string,
   path: string,
-  jobs: Readonly<Record<string, JobSpec>>,
-  graph: JobGraph,
+  { jobs, graph }: { readonly jobs: Readonly<Record<string, JobSpec>>; readonly graph: JobGraph },
   scope: Scope,
 ): { references: ArtifactReference[]; errors: FieldError[] } {
   const references: ArtifactReference[] = [];

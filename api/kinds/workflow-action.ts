@@ -1,6 +1,6 @@
 import { type Static, Type } from "@sinclair/typebox";
 import type { Resource } from "../meta.ts";
-import { Conditions, Enum, immutable, MapOf, ObjectName, ObservedGeneration, Opaque, Time } from "../schema.ts";
+import { Causes, Conditions, Enum, immutable, MapOf, ObjectName, ObservedGeneration, Opaque, Time } from "../schema.ts";
 
 export const workflowActionPhases = ["Pending", "Succeeded", "Failed"] as const;
 
@@ -104,6 +104,7 @@ export const WorkflowActionStatus = Type.Object(
     observedGeneration: ObservedGeneration(),
     reason: Type.Optional(Type.String({ description: "One word from the reasons registry.", maxLength: 63 })),
     message: Type.Optional(Type.String({ description: "A sentence for people.", maxLength: 4096 })),
+    causes: Causes(),
     completionTime: Type.Optional(Time("When it ended.")),
     resultingWorkflow: Type.Optional(
       Type.Object(

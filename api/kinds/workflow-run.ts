@@ -2,6 +2,7 @@ import { type Static, Type } from "@sinclair/typebox";
 import type { Resource } from "../meta.ts";
 import {
   AtomicList,
+  Causes,
   Conditions,
   Duration,
   Enum,
@@ -238,6 +239,7 @@ export const WorkflowRunStatus = Type.Object(
           outcome: Enum(["Succeeded", "Failed"], { description: "How it ended." }),
           reason: reason(),
           message: message(),
+          causes: Causes(),
         }),
         ["uid"],
         {

@@ -55,22 +55,16 @@ const runtimeRules: readonly Rule<Runtime>[] = [
 ];
 const workflowRunRules: readonly Rule<WorkflowRun>[] = [workflowRunDurations];
 
+/** Kinds with rules of their own. */
+const rulesOf: Partial<Record<Kind, readonly Rule<never>[]>> = {
+  Run: runRules,
+  Runtime: runtimeRules,
+  WorkflowRun: workflowRunRules,
+};
+
 /** The schema has been checked before, so an object of a kind has the type of that kind. */
-function kindErrors(kind: Kind, object: WithSpec): readonly FieldError[] {
-  switch (kind) {
-    case "Run":
-      return runRules.flatMap((rule) => rule(object as Run));
-    case "Runtime":
-      return runtimeRules.flatMap((rule) => rule(object as Runtime));
-    case "WorkflowRun":
-      return workflowRunRules.flatMap((rule) => rule(object as WorkflowRun));
-    case "PersistentWorkspace":
-    case "Workflow":
-    case "Action":
-    case "WorkflowAction":
-      return [];
-  }
-}
+const kindErrors = (kind: Kind, object: WithSpec): readonly FieldError[] =>
+  rulesOf[kind]?.flatMap((rule) => rule(object as never)) ?? [];
 
 function specErrors(kind: Kind, object: WithSpec): FieldError[] {
   return [...specSize(object), ...kindErrors(kind, object)];

@@ -1,5 +1,6 @@
+import { copyJson } from "#kube/json.ts";
 import { describeAll, type FieldError } from "../field-errors.ts";
-import { copyJson, freezeJson } from "../json.ts";
+import { freezeJson } from "../json.ts";
 import { celTypeOf } from "./cel-type.ts";
 import { type Check, compileChecks } from "./checks.ts";
 import { applyDefaults } from "./default.ts";

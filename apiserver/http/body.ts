@@ -1,10 +1,10 @@
 import { LineCounter, parseDocument } from "yaml";
 import { badRequest, unsupportedMediaType } from "#apiserver/errors.ts";
 import type { StatusError } from "#kube/transport.ts";
+import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { checkYamlNesting } from "#kube/yaml.ts";
 import { duplicateFields, memberPlaces } from "./duplicates.ts";
 import { decodeProtobuf, UnknownMessageError } from "./protobuf/decode.ts";
-import { WireError } from "./protobuf/wire.ts";
 
 /** Media types of bodies that are read for every kind. */
 const bodyTypes = ["application/json", "application/yaml"];
@@ -60,7 +60,8 @@ function readProtobuf(bytes: Buffer): unknown {
   try {
     return decodeProtobuf(bytes);
   } catch (error) {
-    if (error instanceof WireError) throw badRequest(`the body is no protobuf of Kubernetes: ${error.message}`);
+    if (error instanceof MalformedMessageError)
+      throw badRequest(`the body is no protobuf of Kubernetes: ${error.message}`);
     if (!(error instanceof UnknownMessageError)) throw error;
     throw unsupportedMediaType(bodyTypes, `${error.message} is not read as protobuf here`);
   }

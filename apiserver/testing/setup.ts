@@ -2,9 +2,9 @@ import type { KubeObject } from "#api/meta.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { StatusError } from "#kube/transport.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
 import type { CustomResourceDefinition, SchemaSource } from "../crd/types.ts";
 import { type ApiServer, type ApiServerOptions, createApiServer } from "../server.ts";
 

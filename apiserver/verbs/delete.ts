@@ -37,7 +37,7 @@ export async function remove(context: Context, request: VerbRequest): Promise<An
     checkPreconditions(target.kind, old, options);
     const reason = target.kind.forbidsDeletion?.(old);
     if (reason !== undefined) throw forbiddenRequest(target.kind, old.metadata.name, reason);
-    const pending = admitWrite(context, request, "DELETE", undefined, old);
+    const pending = admitWrite(context, request, "DELETE", { object: undefined, oldObject: old });
     if (pending !== undefined) {
       await pending;
       if (find(context, target) !== old) continue; // decide again about what is there now
@@ -58,7 +58,7 @@ export async function removeCollection(context: Context, request: VerbRequest): 
   const namespace = target.namespace === "" ? undefined : target.namespace;
   for (const old of [...context.storage.list(target.kind.resource, namespace)]) {
     if (!match(old)) continue;
-    await admitWrite(context, request, "DELETE", undefined, old);
+    await admitWrite(context, request, "DELETE", { object: undefined, oldObject: old });
     const now = context.storage.get(keyOfObject(target.kind.resource, old));
     if (now !== undefined && options.dryRun !== true) deleteObject(context, target.kind, now, options);
   }

@@ -87,8 +87,7 @@ export function admitWrite(
   context: Context,
   request: Pick<VerbRequest, "target" | "user">,
   operation: "CREATE" | "UPDATE" | "DELETE",
-  object: ReadonlyDraft | undefined,
-  oldObject: StoredObject | undefined,
+  { object, oldObject }: { readonly object: ReadonlyDraft | undefined; readonly oldObject: StoredObject | undefined },
   warnings: string[] = [],
 ): void | Promise<void> {
   if (context.admission.length === 0) return undefined;

@@ -75,7 +75,7 @@ export async function mutate(
     const warnings = [...unknown];
     checkVersion(target, draft, old);
     const next = prepareUpdate(target, draft, old);
-    const pending = admitWrite(context, request, "UPDATE", next, old, warnings);
+    const pending = admitWrite(context, request, "UPDATE", { object: next, oldObject: old }, warnings);
     if (pending !== undefined) {
       await pending;
       if (find(context, target) !== old) {

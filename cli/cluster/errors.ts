@@ -1,5 +1,6 @@
+import { causeIn } from "#api/causes.ts";
 import type { KubeObject } from "#api/meta.ts";
-import * as own from "#api/resources.ts";
+import { ownResources } from "#api/resources.ts";
 import { OperationFailedError, SessionEndedError } from "#client/sessions/errors.ts";
 import { namespaces } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
@@ -65,11 +66,8 @@ function expired(error: StatusError, server: string): CliError {
 /** How the API server words it. */
 const cannot = /cannot (\S+) resource "([^"]+)" in API group "([^"]*)"(?: in the namespace "([^"]+)")?/;
 
-/** How our webhook words that somebody lacks the right to run in a workspace. */
-const mayNotUse = /may not use PersistentWorkspace (\S+) in namespace ([^\s;]+);/;
-
 function forbidden(error: StatusError): CliError {
-  const [, workspace, home] = mayNotUse.exec(error.message) ?? [];
+  const [home, workspace] = causeIn(error.status.details, "WorkspaceForbidden")?.split("/") ?? [];
   if (workspace !== undefined) {
     const asks = `kubectl auth can-i use persistentworkspaces.kruntimes.io/${workspace} --subresource=use -n ${home}`;
     return refusal(
@@ -106,7 +104,7 @@ async function notFound(error: StatusError, place: Place): Promise<CliError> {
     );
   }
   if (plural === namespaces.plural && !group) return missingNamespace(name, place, error);
-  const resource = Object.values(own).find((one) => typeof one === "object" && one.plural === plural);
+  const resource = ownResources.find((one) => typeof one === "object" && one.plural === plural);
   const missing = await namespaceProblem(place);
   if (missing !== undefined) return missing;
   const what = resource?.kind ?? plural;
@@ -120,7 +118,7 @@ async function notFound(error: StatusError, place: Place): Promise<CliError> {
 
 function taken(error: StatusError, { namespace }: Place): CliError {
   const { name = "", kind: plural = "" } = error.status.details ?? {};
-  const what = Object.values(own).find((one) => typeof one === "object" && one.plural === plural)?.kind ?? plural;
+  const what = ownResources.find((one) => typeof one === "object" && one.plural === plural)?.kind ?? plural;
   const advice = "Choose another name, or leave it out: then the server makes one up.";
   return refusal(`there is a ${what} ${name} in namespace ${namespace} already`, error, exitCodes.refused, advice);
 }

@@ -1,3 +1,4 @@
+import { causeIn } from "#api/causes.ts";
 import { StatusError } from "#kube/transport.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -5,14 +6,8 @@ import type { Session } from "./session.ts";
 
 const apiService = "v1alpha1.logs.kruntimes.io";
 
-/** How the service words that a node does not hand out a log. */
-const unreadable = /^the log of Pod (\S+) cannot be read now: (.*)$/s;
-
 /** How an API server words that nobody serves a path. */
 const unserved = /could not find the requested resource|page not found/;
-
-/** How the service words that a Pod is gone. */
-const gone = /^Pod (\S+) does not exist any more/;
 
 /**
  * The log of a Run was on a Pod that is not there any more.
@@ -42,7 +37,8 @@ export function logError(error: unknown, run: string, { namespace }: Pick<Sessio
   const refuse = (message: string, exitCode: ExitCode, advice: string) =>
     new CliError(message, { cause: error, exitCode, advice });
   const { code, message } = error;
-  const [, pod, why] = unreadable.exec(message) ?? [];
+  const { details } = error.status;
+  const [pod, why] = [causeIn(details, "PodLogUnreadable"), causeIn(details, "NodeAnswer")];
   if (pod !== undefined) {
     return refuse(
       `the log of Run ${run} cannot be read now: the node of Pod ${pod} does not hand it out: ${why}`,
@@ -51,7 +47,7 @@ export function logError(error: unknown, run: string, { namespace }: Pick<Sessio
     );
   }
   if (code === 409) {
-    const podName = gone.exec(message)?.[1];
+    const podName = causeIn(details, "PodGone");
     return new LogGoneError(run, podName === undefined ? "its Pod" : `Pod ${podName}`, namespace, error);
   }
   if (code === 410) {
@@ -75,7 +71,7 @@ export function logError(error: unknown, run: string, { namespace }: Pick<Sessio
       `\`kubectl get apiservice ${apiService}\` tells why; its Pods are those of \`kubectl get pods -A -l app.kubernetes.io/component=run-extension-api\`.`,
     );
   }
-  if (code === 404 && message === `Run ${run} was deleted`) {
+  if (causeIn(details, "RunDeleted") !== undefined) {
     return refuse(message, exitCodes.refused, "What is deleted has no log.");
   }
   if (code === 404 && unserved.test(message)) {

@@ -1,3 +1,4 @@
+import { causeIn } from "#api/causes.ts";
 import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
@@ -279,7 +280,7 @@ async function refusal(
       ? "Use --no-wait, or ask for the rights get and watch on workflowactions."
       : code === "NotFound"
         ? await nameAdvice(workflowRuns, name, session)
-        : filledIn(adviceFor(reason), name, error.message);
+        : filledIn(adviceFor(reason), name, error);
   return new CliError(`${verb} of ${name}: ${why}${which}`, {
     exitCode: exitCodeOf[code],
     cause: error,
@@ -288,11 +289,9 @@ async function refusal(
 }
 
 /** The advice as a line that can be pasted, as far as the refusal tells what belongs into it. */
-function filledIn(advice: string | undefined, run: string, message: string): string | undefined {
-  const gate = /^gate ([^\s:]+)/.exec(message)?.[1];
-  const output = /(?:needs|option of) the output "([^"]+)"/.exec(message)?.[1];
+function filledIn(advice: string | undefined, run: string, error: ActionError): string | undefined {
   return advice
     ?.replace("NAME", run)
-    .replace("JOB/STEP", gate ?? "JOB/STEP")
-    .replace("OUTPUT", output ?? "OUTPUT");
+    .replace("JOB/STEP", causeIn(error, "Gate") ?? "JOB/STEP")
+    .replace("OUTPUT", causeIn(error, "GateOutput") ?? "OUTPUT");
 }

@@ -55,7 +55,7 @@ export async function runPlan(
   const startMs = clock.monotonic() - begun;
   let finish: () => Result;
   try {
-    finish = await inCluster(cluster, plan, startMs, options, env, logger);
+    finish = await inCluster({ cluster, startMs }, plan, options, env, logger);
   } finally {
     // Output that was on its way has arrived when this resolves.
     await cluster.stop();
@@ -65,9 +65,8 @@ export async function runPlan(
 
 /** @returns what to do when the cluster has stopped. */
 async function inCluster(
-  cluster: Cluster,
+  { cluster, startMs }: { readonly cluster: Cluster; readonly startMs: number },
   plan: Plan,
-  startMs: number,
   options: RunOptions,
   env: Environment,
   logger: Logger,

@@ -1,13 +1,5 @@
 import type { KubeObject } from "#api/meta.ts";
-import {
-  actions,
-  persistentWorkspaces,
-  runs,
-  runtimes,
-  workflowActions,
-  workflowRuns,
-  workflows,
-} from "#api/resources.ts";
+import { ownResources } from "#api/resources.ts";
 import {
   apiVersionOf,
   configMaps,
@@ -34,13 +26,7 @@ const order: readonly AnyResource[] = [
   services,
   networkPolicies,
   persistentVolumeClaims,
-  runtimes,
-  persistentWorkspaces,
-  actions,
-  workflows,
-  runs,
-  workflowRuns,
-  workflowActions,
+  ...ownResources,
 ] as readonly AnyResource[];
 
 /** Kinds that Kubernetes has for what one of ours does; people try them first. */
@@ -49,7 +35,7 @@ const instead: Readonly<Record<string, string>> = {
   Deployment: "Write a Runtime: its Pods are kept running.",
   ReplicaSet: "Write a Runtime: its Pods are kept running.",
   Job: "Write a Run.",
-  CronJob: "Write a Workflow.",
+  CronJob: "Write a Workflow with on.schedule.",
 };
 
 /** Position of a kind in the order of application. */

@@ -6,8 +6,8 @@ import { createApiServer } from "#apiserver/index.ts";
 import { persistentVolumeClaims, secrets } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { manifestsOf } from "../testing/manifests.ts";
 import { submit } from "./submit.ts";
 

@@ -1,7 +1,6 @@
+import { compileJsonPath, unquoted } from "#kube/json-path.ts";
 import { CliError } from "../errors.ts";
 
-type Values = readonly unknown[];
-type Step = (values: Values) => unknown[];
 /** A part of a template, which writes its text for one value. */
 type Part = (root: unknown) => string;
 
@@ -53,24 +52,8 @@ function partsUntilEnd(queue: Token[], template: string, inRange: boolean): Part
   return parts;
 }
 
-/**
- * Finds all values at a path: `.a.b`, `['a']`, `[0]`, `[-1]`, `[1:3]`, `[*]`, `[?(@.type=="Ready")]`.
- *
- * @throws CliError that names what cannot be read
- */
-export function compilePath(path: string): (root: unknown) => Values {
-  const steps: Step[] = [];
-  let rest = path.replace(/^[$@]/, "");
-  // `metadata.name` is read as `.metadata.name`, as kubectl does.
-  if (/^[A-Za-z_]/.test(rest)) rest = `.${rest}`;
-  while (rest !== "" && rest !== ".") {
-    const found = forms.map(([pattern, make]) => ({ match: pattern.exec(rest), make })).find(({ match }) => match);
-    if (found?.match == null) throw unreadable(path, rest);
-    steps.push(found.make(found.match));
-    rest = rest.slice(found.match[0].length);
-  }
-  return (root) => steps.reduce<Values>((values, step) => step(values), [root]);
-}
+/** Finds all values at a path. @throws CliError that names what cannot be read */
+export const compilePath = (path: string) => compileJsonPath(path, unreadable);
 
 const unreadable = (path: string, part: string) =>
   new CliError(`jsonpath ${path} cannot be read at ${part}`, {
@@ -78,65 +61,3 @@ const unreadable = (path: string, part: string) =>
   });
 
 const shown = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
-
-function unquoted(text: string): string {
-  const inner = text.slice(1, -1);
-  return inner.replace(/\\(.)/g, (_, letter: string) => ({ n: "\n", t: "\t", r: "\r" })[letter] ?? letter);
-}
-
-const isObject = (value: unknown): value is Record<string, unknown> => typeof value === "object" && value !== null;
-
-const member =
-  (name: string): Step =>
-  (values) =>
-    values.flatMap((value) => (isObject(value) && Object.hasOwn(value, name) ? [value[name]] : []));
-
-const all: Step = (values) => values.flatMap((value) => (isObject(value) ? Object.values(value) : []));
-
-const slice =
-  (from: number | undefined, to: number | undefined): Step =>
-  (values) =>
-    values.flatMap((value) => (Array.isArray(value) ? value.slice(from, to) : []));
-
-const index =
-  (at: number): Step =>
-  (values) =>
-    values.flatMap((value) => (Array.isArray(value) && value.at(at) !== undefined ? [value.at(at)] : []));
-
-function filter(path: string, operator: string | undefined, literal: string | undefined): Step {
-  const find = compilePath(path);
-  if (operator === undefined || literal === undefined) return (values) => all(values).filter((v) => find(v).length > 0);
-  const wanted = /^["']/.test(literal) ? unquoted(literal) : (JSON.parse(literal) as unknown);
-  return (values) => all(values).filter((value) => compare(find(value)[0], operator, wanted));
-}
-
-function compare(found: unknown, operator: string, wanted: unknown): boolean {
-  switch (operator) {
-    case "==":
-      return found === wanted;
-    case "!=":
-      return found !== wanted;
-    default: {
-      if (typeof found !== "number" || typeof wanted !== "number") return false;
-      const sign = Math.sign(found - wanted);
-      return operator.includes("<")
-        ? sign < 0 || (sign === 0 && operator === "<=")
-        : sign > 0 || (sign === 0 && operator === ">=");
-    }
-  }
-}
-
-const forms: readonly (readonly [RegExp, (match: RegExpExecArray) => Step])[] = [
-  [/^\.((?:[A-Za-z0-9_$/-]|\\.)+)/, ([, name = ""]) => member(name.replace(/\\(.)/g, "$1"))],
-  [/^\[(?:'([^']*)'|"([^"]*)")\]/, ([, single, double = ""]) => member(single ?? double)],
-  [/^\[(-?\d+)\]/, ([, at = "0"]) => index(Number(at))],
-  [
-    /^\[(-?\d+)?:(-?\d+)?\]/,
-    ([, from, to]) => slice(from === undefined ? undefined : Number(from), to === undefined ? undefined : Number(to)),
-  ],
-  [/^(?:\.\*|\[\*\])/, () => all],
-  [
-    /^\[\?\(\s*@((?:\.[A-Za-z0-9_$-]+)+)\s*(?:(==|!=|<=|>=|<|>)\s*("[^"]*"|'[^']*'|-?\d+(?:\.\d+)?|true|false))?\s*\)\]/,
-    ([, path = "", operator, literal]) => filter(path, operator, literal),
-  ],
-];

@@ -1,6 +1,6 @@
-import { seededRandom } from "#kube/seeded-random.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import type { Environment, InputFiles } from "../environment.ts";
 import { Capture } from "./capture.ts";
 

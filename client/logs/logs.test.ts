@@ -5,9 +5,9 @@ import { type HttpAnswer, type HttpRequest, jsonAnswer, statusAnswer } from "#ap
 import { createLogRoute } from "#extension-api/logs/route.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import type { Clock } from "#kube/ports.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { systemClock } from "#kube/system.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import { LogWorld, namespace } from "#test/support/log-world.ts";
 import { createLogs, fromStart, type LogItem, type RunLogOptions } from "./logs.ts";

@@ -5,7 +5,7 @@ import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
 import type { Clock } from "#kube/ports.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import { actionFailureReasons } from "#machines/workflow-action.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";

@@ -1,4 +1,5 @@
 /** How front ends ask for something of a WorkflowRun and hear what became of it; with the identity of whoever asks. */
+import type { Cause } from "#api/causes.ts";
 import type { WorkflowAction, WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
@@ -49,16 +50,19 @@ export class ActionError extends Error {
   readonly reason: string | undefined;
   /** Name of the WorkflowAction; absent when none was created. */
   readonly action: string | undefined;
+  /** What the refusal is about. */
+  readonly causes: Cause[];
 
   constructor(
     code: ActionErrorCode,
     message: string,
-    more: { reason?: string; action?: string; cause?: unknown } = {},
+    more: { reason?: string; action?: string; causes?: Cause[]; cause?: unknown } = {},
   ) {
     super(message, { cause: more.cause });
     this.code = code;
     this.reason = more.reason;
     this.action = more.action;
+    this.causes = more.causes ?? [];
   }
 }
 
@@ -111,10 +115,14 @@ export async function performAction(
     .create(actionFor(request, uid, creator), { fieldValidation: "Strict" });
   if (!wait) return { action: created };
   const action = await answered(created, deps, timeoutMs, signal);
-  const { reason, message = "", phase } = action.status ?? { phase: "Pending" };
+  const { reason, message = "", causes = [], phase } = action.status ?? { phase: "Pending" };
   if (phase === "Failed") {
     const code = codes[reason as ActionFailureReason] ?? "FailedPrecondition";
-    throw new ActionError(code, message, { action: action.metadata.name, ...(reason !== undefined && { reason }) });
+    throw new ActionError(code, message, {
+      action: action.metadata.name,
+      causes,
+      ...(reason !== undefined && { reason }),
+    });
   }
   const run = await orUnknown(client.of(workflowRuns).get({ name: request.name, namespace: request.namespace }));
   return { action, ...(run !== undefined && { run }) };

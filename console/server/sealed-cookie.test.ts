@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { SealedCookie, SessionTooLongError, sessionMs } from "./sealed-cookie.ts";
 
 const options = { purpose: "session" as const, key: new Uint8Array(32).fill(7), secure: true, port: 443 };

@@ -2,13 +2,13 @@ import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, ty
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import { BodyRoom, takeRoom } from "#kube/process/body-room.ts";
 import type { KeyPair } from "#kube/process/http-server.ts";
+import { contextOf, useKeyPair } from "#kube/process/server-life.ts";
 import { keepAliveMs, limitConnections, patience } from "#kube/process/server-limits.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { Refusal } from "../protocol.ts";
 import { addActionRoutes } from "./action-routes.ts";
 import { addArtifactRoutes } from "./artifact-routes.ts";
 import type { Assets } from "./assets.ts";
-import { contextOf, useKeyPair } from "./certificate.ts";
 import { type Caller, type Door, notLoggedIn } from "./door.ts";
 import { Live, statusOf } from "./live.ts";
 import { addObjectRoutes } from "./object-routes.ts";

@@ -4,11 +4,11 @@ import { runtimes } from "#api/resources.ts";
 import { networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
 import { contains, createIdentityKeeper } from "./identity-keeper.ts";
 
 const life = new AbortController();

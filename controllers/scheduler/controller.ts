@@ -2,7 +2,7 @@ import { backoff } from "#kube/backoff.ts";
 import type { Cancel } from "#kube/ports.ts";
 import type { StatusError, TransportError } from "#kube/transport.ts";
 import { type CacheDeps, createCaches, objectsOf } from "./caches.ts";
-import { Engine, type Outcome, type Task } from "./engine.ts";
+import { Engine, type Task, type WriteResult } from "./engine.ts";
 import type { Plugins } from "./framework.ts";
 import { lateListing } from "./late-listing.ts";
 import { newCounters, type SchedulerMetrics } from "./metrics.ts";
@@ -122,7 +122,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
 
   async function carryOut(task: Task, before: Promise<void> | undefined): Promise<void> {
     await before;
-    let outcome: Outcome = { kind: "failed" };
+    let outcome: WriteResult = { kind: "failed" };
     try {
       const common = { client, logger, onTrouble };
       outcome =

@@ -37,7 +37,7 @@ export interface Task {
   readonly intent: Intent;
 }
 
-export type Outcome =
+export type WriteResult =
   /** The status was written and the cache shows it. */
   | { readonly kind: "written" }
   /** The Run is no longer what it was when the decision was made; if given, `version` is one that is known to be old. */
@@ -163,7 +163,7 @@ export class Engine implements Waker {
   }
 
   /** How the write of a task ended. */
-  finished({ run, intent }: Task, outcome: Outcome): void {
+  finished({ run, intent }: Task, outcome: WriteResult): void {
     const written = outcome.kind === "written" || outcome.kind === "unseen";
     if (written) this.#counters.written[intent.kind]++;
     else if (outcome.kind === "failed") this.#counters.failures++;

@@ -5,7 +5,7 @@ import type { Informer } from "#kube/informer.ts";
 import type { Logger } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound, StatusError, TransportError } from "#kube/transport.ts";
-import type { Outcome, Task } from "./engine.ts";
+import type { Task, WriteResult } from "./engine.ts";
 import { podKey } from "./pod-view.ts";
 import type { World } from "./snapshot.ts";
 import { isTrouble } from "./writer.ts";
@@ -25,7 +25,7 @@ export interface ListingDeps {
  * knows it. What it does not list then no Pod will have, and the agent tells the Run. A Run in a workspace has no other Pod to
  * wait for. Undefined when nothing speaks against the assignment.
  */
-export async function lateListing({ run, intent }: Task, deps: ListingDeps): Promise<Outcome | undefined> {
+export async function lateListing({ run, intent }: Task, deps: ListingDeps): Promise<WriteResult | undefined> {
   if (intent.kind !== "assign" || run.references.length === 0 || run.workspace !== undefined) return undefined;
   const has = deps.world.slot(podKey(run.namespace, intent.podUID))?.view?.references ?? [];
   const lacking = run.references.filter((one) => !has.includes(one));

@@ -8,7 +8,7 @@ import type { Client } from "#kube/resource.ts";
 import { isConflict, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreRun, runMachine, runStatus } from "#machines/run.ts";
-import type { Outcome, Task } from "./engine.ts";
+import type { Task, WriteResult } from "./engine.ts";
 import { observe } from "./observe.ts";
 
 /** Before a write that got no answer is sent again, in milliseconds: twice as long each time, up to the limit. */
@@ -32,7 +32,7 @@ export interface WriterDeps {
  * Carries out one decision: steps the machine on the Run as the cache has it now and writes the status once, with the
  * resourceVersion that was read. A conflict means that the decision was made for a Run that is no more.
  */
-export async function write(task: Task, deps: WriterDeps): Promise<Outcome> {
+export async function write(task: Task, deps: WriterDeps): Promise<WriteResult> {
   const { clock, informer, logger } = deps;
   const { key, uid } = task.run;
   const run = informer.get(key);
@@ -54,7 +54,7 @@ export async function write(task: Task, deps: WriterDeps): Promise<Outcome> {
  * the Run has not changed the same write is sent again, so that one of the two is answered and the other one conflicts.
  * To give up in between would give away a place that the late write then takes all the same.
  */
-async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): Promise<Outcome> {
+async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): Promise<WriteResult> {
   const { client, clock, informer, logger, signal } = deps;
   const { key, uid, namespace, name } = task.run;
   const version = run.metadata.resourceVersion;
@@ -99,7 +99,7 @@ function nextStatus(run: Run, { intent }: Task, now: number): RunStatus | undefi
 }
 
 /** Nobody knows whether the write took effect: only the object itself can tell, so it is read until it does. */
-async function findOut(before: Run, task: Task, deps: WriterDeps): Promise<Outcome | "unchanged"> {
+async function findOut(before: Run, task: Task, deps: WriterDeps): Promise<WriteResult | "unchanged"> {
   const { client, clock, signal, logger } = deps;
   const { key, uid, namespace, name } = task.run;
   const version = before.metadata.resourceVersion;

@@ -62,9 +62,9 @@ export function createAnswering({ client, recorder, tally }: ControllerDeps, inf
   };
 }
 
-function eventOf({ at, outcome, reason, message = "" }: Answer): WorkflowActionEvent {
+function eventOf({ at, outcome, reason, causes, message = "" }: Answer): WorkflowActionEvent {
   const now = parseTime(at) ?? 0;
   if (outcome === "Succeeded") return { type: "APPLY", message, now };
   const known = actionFailureReasons.find((each) => each === reason) ?? "UnsupportedAction";
-  return { type: "REFUSE", reason: known, message, now };
+  return { type: "REFUSE", reason: known, message, ...(causes && { causes }), now };
 }

@@ -2,31 +2,22 @@ import type { ConcurrencyStatus, JobStatus, WorkflowRunStatus } from "#api/kinds
 import type { Work } from "#api/work.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { isBad } from "#machines/derive.ts";
-import { type JobEffect, type JobEvent, jobMachine, jobStatus, newJob, restoreJob } from "#machines/job.ts";
+import { newJob } from "#machines/job.ts";
 import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "#machines/job-matrix.ts";
-import {
-  type JobWorkflowEffect,
-  jobWorkflowMachine,
-  jobWorkflowStatus,
-  restoreJobWorkflow,
-} from "#machines/job-workflow.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { instanceKey, instancesOf } from "#workflows/matrix.ts";
 import type { JobPlan, StrategyPlan, WorkflowPlan } from "#workflows/plan.ts";
 import { type Instance, memberOf, runValues } from "#workflows/values.ts";
-import { advanceSteps } from "./advance-steps.ts";
 import { Budget } from "./budget.ts";
 import { hasTurn, type Places, whySuperseded } from "./concurrency/places.ts";
 import { newInstance } from "./instances.ts";
 import { headOf, inputsOf, type JobContext } from "./job-context.ts";
-import { observeCall } from "./observe-call.ts";
-import { observeJob } from "./observe-job.ts";
+import { jobMovers, type MoverEffect } from "./job-movers.ts";
 import { observeMatrix } from "./observe-matrix.ts";
 import { type Ending, endingOf, observeNeeds } from "./observe-needs.ts";
 import type { Seen } from "./seen.ts";
-import type { PlacedEffect } from "./steps/chain.ts";
 
-export type EffectOfJob = (JobEffect | JobWorkflowEffect | PlacedEffect) & { readonly job: string };
+export type EffectOfJob = MoverEffect & { readonly job: string };
 
 /** One pass over the jobs of a run. */
 export interface Pass {
@@ -113,10 +104,8 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
     if (hasPlace) pass.places.join(id, job.concurrency, headOf(context), pass.now);
     return false;
   }
-  const next =
-    job.work.kind === "steps"
-      ? advanceJob(pass, context, old, ending, hasPlace)
-      : advanceCall(pass, context, old, ending, hasPlace);
+  const standing = { stored: memberOf(pass.seen.run.status?.jobs, id), ending, hasPlace, budget: pass.budget };
+  const next = jobMovers[job.work.kind](context, old, standing, (effect) => pass.add({ ...effect, job: id }));
   if (next === old) return false;
   pass.running += Number(isAtWork(next)) - Number(isAtWork(old));
   pass.jobs[id] = next;
@@ -141,50 +130,6 @@ const contextOf = ({ seen, plan, jobs, ending, isSuspended, now }: Pass, job: Jo
   now,
 });
 
-function advanceJob(
-  pass: Pass,
-  context: JobContext,
-  old: JobStatus,
-  ending: Ending | undefined,
-  hasPlace: boolean,
-): JobStatus {
-  const { id } = context.job;
-  const stored = memberOf(context.seen.run.status?.jobs, id);
-  const settled = settle({
-    machine: jobMachine,
-    snapshot: restoreJob(old),
-    observe: (snapshot): JobEvent | undefined => {
-      const status = jobStatus(snapshot);
-      if (status.phase === "Running" || status.phase === "Suspended" || status.phase === "Stopping") {
-        const { steps, artifacts, effects } = advanceSteps(context, status, stored, pass.budget);
-        for (const effect of effects) pass.add({ ...effect, job: id });
-        if (steps !== undefined) return { type: "STEPS", steps, artifacts };
-      }
-      return observeJob(context, status, stored, ending, hasPlace, pass.budget);
-    },
-  });
-  for (const effect of settled.effects) pass.add({ ...effect, job: id });
-  return settled.changed ? jobStatus(settled.snapshot) : old;
-}
-
-function advanceCall(
-  pass: Pass,
-  context: JobContext,
-  old: JobStatus,
-  ending: Ending | undefined,
-  hasPlace: boolean,
-): JobStatus {
-  const { id } = context.job;
-  const stored = memberOf(context.seen.run.status?.jobs, id);
-  const settled = settle({
-    machine: jobWorkflowMachine,
-    snapshot: restoreJobWorkflow(old),
-    observe: (snapshot) => observeCall(context, jobWorkflowStatus(snapshot), stored, ending, hasPlace, pass.budget),
-  });
-  for (const effect of settled.effects) pass.add({ ...effect, job: id });
-  return settled.changed ? jobWorkflowStatus(settled.snapshot) : old;
-}
-
 /** Moves a job with a matrix and its instances. */
 function* advanceMatrix(pass: Pass, job: JobPlan, strategy: StrategyPlan): Work<boolean> {
   const moved = advanceGroup(pass, job, strategy);
@@ -206,7 +151,10 @@ function advanceGroup(pass: Pass, job: JobPlan, strategy: StrategyPlan): boolean
       const instances = instancesIn(pass.jobs, job.id, status.instances ?? 0);
       // Its instances are listed with it: in the pass that knows their number they are not there yet.
       if (status.phase === "Running" && instances.length === 0) return undefined;
-      return observeMatrix(context, strategy, status, instances, endingOf(pass.ending, context, status), pass.budget);
+      return observeMatrix(context, strategy, status, instances, {
+        ending: endingOf(pass.ending, context, status),
+        budget: pass.budget,
+      });
     },
   });
   if (!settled.changed) return false;

@@ -7,7 +7,7 @@ import { jobDeadline } from "./observe-job.ts";
 import { timeoutDeadline } from "./observe-run.ts";
 import type { Seen } from "./seen.ts";
 import { moverOf } from "./steps/movers.ts";
-import { sightingDelayMs } from "./steps/observe-script.ts";
+import { sightingDelayMs } from "./work/observe-child.ts";
 
 /** When something is due by the clock, in milliseconds since the epoch: timeouts, next attempts, children to be written down. */
 export function deadlines(seen: Seen, status: WorkflowRunStatus, now: number): number[] {

@@ -1,8 +1,9 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import type { Run } from "#api/kinds/run.ts";
+import { type Run, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
+import { boundOf } from "#api/schema.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { tell } from "#controllers/trouble.ts";
 import type { Informer } from "#kube/informer.ts";
@@ -215,7 +216,7 @@ export function createEffects(
 }
 
 /** Bound of `spec.termination.message` of a Run. */
-const maxTerminationMessage = 1024;
+const maxTerminationMessage = boundOf(RunSpec.properties.termination.properties.message);
 
 /** Answers that will not change by asking again: the object is bad, or this controller may not create it. */
 const isRefusal = (error: StatusError) => [400, 403, 413, 422].includes(error.code) && !isOverQuota(error);

@@ -10,22 +10,14 @@ import { type Budget, bytesOf, jobBytes } from "./budget.ts";
 import { nextAttempt, passedOver } from "./failure.ts";
 import { headOf, type JobContext } from "./job-context.ts";
 import { isTime } from "./observe-job.ts";
-import { type Ending, observeNeeds } from "./observe-needs.ts";
-import { sightingDelayMs } from "./steps/observe-script.ts";
+import { type Ending, observeNeeds, type Standing } from "./observe-needs.ts";
+import { firstSeen, observeAbsence, sightingDelayMs } from "./work/observe-child.ts";
 
-/**
- * What is due for a job that uses a Workflow.
- *
- * @param stored the job as the API server has it
- * @param hasPlace whether another job may start
- */
+/** What is due for a job that uses a Workflow. */
 export function observeCall(
   context: JobContext,
   job: JobStatus,
-  stored: JobStatus | undefined,
-  ending: Ending | undefined,
-  hasPlace: boolean,
-  budget: Budget,
+  { stored, ending, hasPlace, budget }: Standing,
 ): JobWorkflowEvent | undefined {
   const { now } = context;
   switch (job.phase) {
@@ -102,17 +94,19 @@ function observeChild(
   // Ordered in this very pass: nothing can be there yet.
   if (stored?.workflowRunName !== name) return undefined;
   const found = seen.children.get(name) ?? { kind: "absent" };
-  if (found.kind === "foreign" && job.phase === "Running") {
-    const message = `a WorkflowRun named ${name} exists and belongs to somebody else`;
-    return { type: "NAME_TAKEN", workflowRunName: nameOf(context, job, (job.collision ?? 0) + 1), message, now };
-  }
   if (found.kind !== "ours") {
-    const refusal = seen.refused.get(name);
-    if (job.phase === "Stopping") return { type: "CHILD_MISSING", now };
-    if (ending !== undefined) return { type: "CANCEL", ...ending, now };
-    return refusal === undefined
-      ? { type: "CHILD_MISSING", now }
-      : { type: "CHILD_REFUSED", message: budget.fit(refusal), now };
+    const child = {
+      kind: "WorkflowRun",
+      name,
+      isTaken: found.kind === "foreign",
+      isStopping: job.phase === "Stopping",
+    };
+    const nextName = () => ({ workflowRunName: nameOf(context, job, (job.collision ?? 0) + 1) });
+    return observeAbsence(
+      context,
+      { ...child, nextName, cancel: ending && { type: "CANCEL", ...ending, now } },
+      budget,
+    );
   }
   return (
     observeEnd(context, job, found.object, ending, budget) ??
@@ -148,8 +142,8 @@ function observeEnd(
 }
 
 /** That the child exists is written down once it is as old as child Runs must be. */
-function observeSight({ seen, now }: JobContext, job: JobStatus, child: WorkflowRun): JobWorkflowEvent | undefined {
-  const since = seen.sightings.get(child.metadata.uid ?? "") ?? now;
-  if (job.phase !== "Running" || job.startTime !== undefined || now - since < sightingDelayMs) return undefined;
+function observeSight(context: JobContext, job: JobStatus, child: WorkflowRun): JobWorkflowEvent | undefined {
+  const since = firstSeen(context, child);
+  if (job.phase !== "Running" || job.startTime !== undefined || context.now - since < sightingDelayMs) return undefined;
   return { type: "CHILD_SEEN", startTime: child.metadata.creationTimestamp ?? timestamp(since) };
 }

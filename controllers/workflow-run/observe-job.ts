@@ -1,35 +1,26 @@
 import { formatDuration } from "#api/duration.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
-import { isActive, isBad, jobEvent, mustStartAnother } from "#machines/derive.ts";
+import { isActive, isBad, mustStartAnother } from "#machines/derive.ts";
 import type { JobEvent } from "#machines/job.ts";
-import { causeOf, isCancelReason } from "#machines/job-status.ts";
+import { isCancelReason } from "#machines/job-status.ts";
 import { cannotStartReasons, skipReasons } from "#machines/step-status.ts";
 import { checkStores, resolveArtifacts } from "#workflows/artifacts.ts";
-import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
 import { stepsOf } from "#workflows/plan.ts";
-import { type Budget, noRoom, stepBytes, stepCount } from "./budget.ts";
+import { type Budget, stepBytes, stepCount } from "./budget.ts";
 import { courseOf } from "./cleanup.ts";
 import { nextAttempt, passedOver } from "./failure.ts";
 import { headOf, type JobContext, runtimeNameOf, whyGone, workspaceNameOf, workspaceOf } from "./job-context.ts";
-import { type Ending, observeNeeds } from "./observe-needs.ts";
+import { type Ending, observeNeeds, type Standing } from "./observe-needs.ts";
 import { neverClaimed } from "./steps/observe-script.ts";
-import { jobPlace, outerValues } from "./steps/place.ts";
+import { jobPlace } from "./steps/place.ts";
+import { type ChainEnd, hasStopped, leftBehind, observeSum } from "./work/observe-chain.ts";
 
-/**
- * What is due for a job whose steps are as `job` says.
- *
- * @param stored the job as the API server has it
- * @param ending set while the run, or the matrix that the job is an instance of, is being ended
- * @param hasPlace whether another job may start
- */
+/** What is due for a job whose steps are as `job` says. */
 export function observeJob(
   context: JobContext,
   job: JobStatus,
-  stored: JobStatus | undefined,
-  ending: Ending | undefined,
-  hasPlace: boolean,
-  budget: Budget,
+  { stored, ending, hasPlace, budget }: Standing,
 ): JobEvent | undefined {
   const { now } = context;
   switch (job.phase) {
@@ -43,7 +34,7 @@ export function observeJob(
       );
     case "Running":
       return (
-        observeSum(context, job, ending, budget) ??
+        observeSum(job.steps ?? [], endOf(context, job, budget), (why) => failing(context, job, ending, why)) ??
         (ending === undefined
           ? (observeTimeout(context, job) ?? observeWorkspace(context, job, stored, budget))
           : { type: "CANCEL", ...ending, now })
@@ -97,49 +88,13 @@ function missingRoom({ job, instance }: JobContext, budget: Budget): ReturnType<
 const storeOwner = (runtime: { metadata: { name: string }; spec: object } | undefined) =>
   runtime && { name: runtime.metadata.name, spec: runtime.spec };
 
-function observeSum(
-  context: JobContext,
-  job: JobStatus,
-  ending: Ending | undefined,
-  budget: Budget,
-): JobEvent | undefined {
-  const event = jobEvent(job, context.now);
-  switch (event?.type) {
-    case "STEP_FAILED":
-      return (
-        failing(context, job, ending, causeOf(job.steps ?? [])) ?? {
-          ...event,
-          ...leftOutputs(context, job, budget),
-          ...passedOver(context),
-        }
-      );
-    case "STEPS_SUCCEEDED": {
-      const values = outerValues(jobPlace(context, job));
-      const result = values.ok
-        ? evaluateOutputs(context.job.outputs, values.values)
-        : { ...values, reason: "ExpressionFailed" as const };
-      if (result.ok && budget.takeOutputs(result.outputs)) return { ...event, outputs: result.outputs };
-      const { reason, message } = result.ok ? noRoom : result;
-      const { now } = context;
-      return (
-        failing(context, job, ending, { reason, message }) ?? {
-          type: "OUTPUTS_FAILED",
-          ...{ reason, message, now },
-          ...passedOver(context),
-        }
-      );
-    }
-    default:
-      return event;
-  }
-}
-
-/** The outputs of a job that ends without success, as far as they have a value and there is room for them. */
-function leftOutputs(context: JobContext, job: JobStatus, budget: Budget): { outputs?: Record<string, string> } {
-  const values = outerValues(jobPlace(context, job));
-  const outputs = values.ok ? knownOutputs(context.job.outputs, values.values) : {};
-  return Object.keys(outputs).length > 0 && budget.takeOutputs(outputs) ? { outputs } : {};
-}
+const endOf = (context: JobContext, job: JobStatus, budget: Budget): ChainEnd => ({
+  place: jobPlace(context, job),
+  outputs: context.job.outputs,
+  continued: () => passedOver(context),
+  budget,
+  now: context.now,
+});
 
 /** Another attempt instead of a failure, unless the run has to end anyway. */
 function failing(
@@ -157,21 +112,10 @@ function observeStopping(
   ending: Ending | undefined,
   budget: Budget,
 ): JobEvent | undefined {
-  const event = jobEvent(job, context.now);
-  // A step that cleans up waits for its turn: for a Runtime, or for the run to be resumed.
-  const cleansUp = courseOf(context, job) === "cleans up" && (job.steps ?? []).some(({ phase }) => phase === "Waiting");
-  if (cleansUp) return undefined;
-  if (event?.type !== "STEPS_ENDED") return event;
-  if (isCancelReason(job.reason)) return { ...event, ...leftOutputs(context, job, budget) };
-  const reason = skipReasons.find((each) => each === job.reason) ?? "StepFailed";
-  const why = { reason, message: job.message ?? "" };
-  return (
-    failing(context, job, ending, why) ?? {
-      ...event,
-      ...leftOutputs(context, job, budget),
-      ...passedOver(context),
-    }
-  );
+  if (!hasStopped(job.steps ?? [], courseOf(context, job))) return undefined;
+  const why = { reason: skipReasons.find((each) => each === job.reason) ?? "StepFailed", message: job.message ?? "" };
+  const again = isCancelReason(job.reason) ? undefined : failing(context, job, ending, why);
+  return again ?? { type: "STEPS_ENDED", ...leftBehind(endOf(context, job, budget)) };
 }
 
 /** When a job is out of time; undefined without a limit, and when it is not at work. */
@@ -214,7 +158,7 @@ function observeWorkspace(
     if (!mustStartAnother(job.steps ?? [])) return undefined;
     const again = nextAttempt(context, job, { reason: "WorkspaceLost", message: gone });
     if (again !== undefined) return again;
-    return { type: "WORKSPACE_LOST", message: gone, ...leftOutputs(context, job, budget), ...passedOver(context), now };
+    return { type: "WORKSPACE_LOST", message: gone, ...leftBehind(endOf(context, job, budget)) };
   }
   switch (found.kind) {
     case "foreign": {

@@ -3,6 +3,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import type { JobCancelReason, JobSkipReason } from "#machines/job-status.ts";
 import type { CannotStartReason } from "#machines/step-status.ts";
 import { memberOf } from "#workflows/values.ts";
+import type { Budget } from "./budget.ts";
 import { whySuperseded } from "./concurrency/places.ts";
 import { asks, notMet, progressOfNeeds, unsuccessful } from "./conditions.ts";
 import { headOf, type JobContext } from "./job-context.ts";
@@ -13,6 +14,17 @@ export interface Ending {
   readonly message: string;
   /** Jobs that ask how the others went (`if: always()`, `if: cancelled()`) run all the same. */
   readonly cleansUp?: true;
+}
+
+/** How things stand for a job in a pass. */
+export interface Standing {
+  /** The job as the API server has it. */
+  readonly stored: JobStatus | undefined;
+  /** Set while the run, or the matrix that the job is an instance of, is being ended. */
+  readonly ending: Ending | undefined;
+  /** Whether another job may start. */
+  readonly hasPlace: boolean;
+  readonly budget: Budget;
 }
 
 /**

@@ -1,6 +1,7 @@
+import { causes } from "#api/causes.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { LogUnavailableError, PodGoneError, PositionLostError, TooSlowError } from "./ports.ts";
+import { LogUnavailableError, PodGoneError, PodLogUnreadableError, PositionLostError, TooSlowError } from "./ports.ts";
 
 /** After this long it makes sense to ask again, in milliseconds. */
 const retryAfterMs = 1000;
@@ -16,11 +17,16 @@ export const tooMany = (message: string) => new StatusError(failure(429, "TooMan
 export function statusErrorOf(error: unknown): StatusError {
   if (error instanceof StatusError) return error;
   const message = error instanceof Error ? error.message : String(error);
-  if (error instanceof PodGoneError) return new StatusError(failure(409, "Conflict", message));
+  if (error instanceof PodGoneError)
+    return new StatusError(failure(409, "Conflict", message, causes({ PodGone: error.pod })));
   if (error instanceof PositionLostError) return expired(message);
   if (error instanceof TooSlowError) return tooMany(message);
   if (error instanceof LogUnavailableError) {
-    return new StatusError(failure(503, "ServiceUnavailable", message), retryAfterMs);
+    const about =
+      error instanceof PodLogUnreadableError
+        ? causes({ PodLogUnreadable: error.pod, NodeAnswer: error.answer })
+        : undefined;
+    return new StatusError(failure(503, "ServiceUnavailable", message, about), retryAfterMs);
   }
   return new StatusError(failure(500, "InternalError", message), undefined, { cause: error });
 }

@@ -101,11 +101,29 @@ export interface AgentLog {
 /** There is no such Pod any more, or another one has its name. Its log went with it. */
 export class PodGoneError extends Error {
   override readonly name = "PodGoneError";
+  readonly pod: string;
+
+  constructor(pod: string, options?: ErrorOptions) {
+    super(`Pod ${pod} does not exist any more, and its log went with it`, options);
+    this.pod = pod;
+  }
 }
 
 /** The log exists but cannot be read now. Try again. */
 export class LogUnavailableError extends Error {
   override readonly name = "LogUnavailableError";
+}
+
+/** It is the node of that Pod which does not hand it out. */
+export class PodLogUnreadableError extends LogUnavailableError {
+  readonly pod: string;
+  readonly answer: string;
+
+  constructor(pod: string, answer: string, options?: ErrorOptions) {
+    super(`the log of Pod ${pod} cannot be read now: ${answer}`, options);
+    this.pod = pod;
+    this.answer = answer;
+  }
 }
 
 /** Lines after the position are not kept any more. */

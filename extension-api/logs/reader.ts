@@ -1,3 +1,4 @@
+import { causes } from "#api/causes.ts";
 import type { LogItem } from "#api/log-api.ts";
 import type { RecordLine } from "#api/record-line.ts";
 import { parseTime, timestamp } from "#api/time.ts";
@@ -344,7 +345,9 @@ export class RunLogReader {
   }
 
   #deletion(): Error {
-    return new StatusError(failure(404, "NotFound", `Run ${this.#view.name} was deleted`));
+    return new StatusError(
+      failure(404, "NotFound", `Run ${this.#view.name} was deleted`, causes({ RunDeleted: this.#view.name })),
+    );
   }
 
   #last(error: unknown): Delivery {

@@ -1,6 +1,6 @@
 import { podContainers } from "#api/pod-layout.ts";
 import { StatusError, type Transport } from "#kube/transport.ts";
-import { LogUnavailableError, PodGoneError } from "../logs/ports.ts";
+import { LogUnavailableError, PodGoneError, PodLogUnreadableError } from "../logs/ports.ts";
 
 export interface PodRef {
   readonly namespace: string;
@@ -87,8 +87,7 @@ export function storedError(error: unknown, pod: string): Error {
     return podGone(pod, error);
   }
   if (error instanceof StatusError && error.code === 400) return new NoSuchLogError(message, { cause: error });
-  return new LogUnavailableError(`the log of Pod ${pod} cannot be read now: ${message}`, { cause: error });
+  return new PodLogUnreadableError(pod, message, { cause: error });
 }
 
-export const podGone = (pod: string, cause?: unknown) =>
-  new PodGoneError(`Pod ${pod} does not exist any more, and its log went with it`, { cause });
+export const podGone = (pod: string, cause?: unknown) => new PodGoneError(pod, { cause });

@@ -34,6 +34,7 @@ export class StoredLine implements LogLine, StoredAt {
    * @param before the place of the record before it; nth 0 where there is none
    * @param data has the record at `start`, `size` bytes long; it is kept until somebody asks for the text
    */
+  // biome-ignore lint/complexity/useMaxParams: made for every line of a log, where an object of options would be one more
   constructor(run: string, at: StoredAt, before: StoredAt, data: Buffer, start: number, size: number) {
     this.run = run;
     this.time = at.time;

@@ -1,11 +1,12 @@
-import { randomBytes, X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
 import type { Server } from "node:https";
 import type { TLSSocket } from "node:tls";
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply } from "fastify";
 import type { ApiStatus } from "#api/meta.ts";
 import type { Logger } from "#kube/ports.ts";
 import type { KeyPair } from "#kube/process/http-server.ts";
-import { connectionsEnd, keepAliveMs, limitConnections, patience } from "#kube/process/server-limits.ts";
+import { contextOf, serving } from "#kube/process/server-life.ts";
+import { keepAliveMs, patience } from "#kube/process/server-limits.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { statusErrorOf } from "../logs/errors.ts";
 import { type Caller, callerOf, type Peer } from "./identity.ts";
@@ -59,11 +60,11 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
   const { logger } = options;
   let pair = options.pair;
   let config = options.requestHeaders;
-  const context = () => ({ ...pair, ca: config.ca, minVersion: "TLSv1.2" as const });
+  const withCallers = () => ({ ...pair, clientCa: config.ca });
   const api: Api = Fastify({
     logger: false,
     https: {
-      ...context(),
+      ...contextOf(withCallers()),
       ...patience,
       maxHeaderSize,
       requestCert: true,
@@ -124,10 +125,9 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
   const { server } = api;
   // Node would leave out what comes after the first 2,000, and the name of the user comes after the groups.
   server.maxHeadersCount = 0;
-  limitConnections(server, maxConnections, logger);
-  const endConnections = connectionsEnd(server);
+  const listen = () => api.listen({ port: options.port, host: "::" });
+  const served = await serving(server, { connections: maxConnections, logger, listen, close: () => api.close() });
   let strangers = 0;
-  await api.listen({ port: options.port, host: "::" });
   server.on("secureConnection", (socket) => {
     if (peerOf(socket).trusted) return;
     if (strangers === maxStrangers) {
@@ -139,14 +139,9 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
       strangers--;
     });
   });
-  const renew = () => {
-    server.setSecureContext(context());
-    // Sessions of before would be resumed without a look at the certificate.
-    server.setTicketKeys(randomBytes(48));
-  };
-  const address = server.address();
+  const renew = () => served.useKeyPair(withCallers());
   return {
-    port: typeof address === "object" && address !== null ? address.port : options.port,
+    ...served,
     useKeyPair(next) {
       pair = next;
       renew();
@@ -154,11 +149,6 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
     useRequestHeaders(next) {
       config = next;
       renew();
-    },
-    close() {
-      const closed = api.close();
-      endConnections();
-      return closed;
     },
   };
 }

@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { sendStream } from "./send-stream.ts";
 
 /** A connection with room for so many writes. */

@@ -6,7 +6,7 @@ import type { KeyPair } from "#kube/process/http-server.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { eventually } from "#kube/testing/eventually.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { expiryOf, followKeyPair, readKeyPair } from "./certificate-files.ts";
 
 let directory: string;

@@ -1,10 +1,11 @@
+import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
-import type { SecureContextOptions } from "node:tls";
 import { clip } from "#api/text.ts";
 import type { Logger } from "#kube/ports.ts";
+import { contextOf, serving } from "#kube/process/server-life.ts";
 import { BodyRoom, type BodyShare } from "./body-room.ts";
-import { connectionsEnd, keepAliveMs, limitConnections, patience } from "./server-limits.ts";
+import { keepAliveMs, patience } from "./server-limits.ts";
 
 export interface HttpRequest {
   /** Without the query. */
@@ -100,8 +101,6 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
       logger.info("a caller was turned away in the TLS handshake", { error: error.message });
   });
   const server: Server | TlsServer = secure ?? createServer(settings, listener);
-  limitConnections(server, options.connections ?? 200, logger);
-  const endConnections = connectionsEnd(server);
 
   async function answerTo(request: IncomingMessage, response: ServerResponse): Promise<HttpAnswer> {
     const path = (request.url ?? "/").split("?")[0] ?? "/";
@@ -118,30 +117,19 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
     return route({ path, body, signal: gone.signal });
   }
 
-  await new Promise<void>((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(options.port, options.host, resolve);
-  });
-  server.on("error", (error) => logger.error("the HTTP server failed", { error }));
-  const address = server.address();
-  return {
-    port: typeof address === "object" && address !== null ? address.port : options.port,
-    useKeyPair: (pair) => secure?.setSecureContext(contextOf(pair)),
+  const served = await serving(server, {
+    connections: options.connections ?? 200,
+    logger,
+    listen: () => once(server.listen(options.port, options.host), "listening"),
     close: () =>
       new Promise((resolve) => {
         closing = true;
         server.close(() => resolve());
-        endConnections();
       }),
-  };
+  });
+  server.on("error", (error) => logger.error("the HTTP server failed", { error }));
+  return served;
 }
-
-const contextOf = ({ cert, key, clientCa }: KeyPair): SecureContextOptions => ({
-  cert,
-  key,
-  ...(clientCa === undefined ? {} : { ca: clientCa }),
-  minVersion: "TLSv1.2",
-});
 
 const demandOf = ({ clientCa }: KeyPair) =>
   clientCa === undefined ? {} : { requestCert: true, rejectUnauthorized: true };

@@ -19,7 +19,7 @@ export function fileLogs(deps: {
     async open({ namespace, name, uid }, _follow, signal) {
       const found = await podUid(deps.client, { namespace, name }, signal);
       if (found === undefined || (uid !== undefined && uid !== found)) {
-        throw new PodGoneError(`Pod ${name} does not exist any more, and its log went with it`);
+        throw new PodGoneError(name);
       }
       const path = deps.layout.containerLog(found, podContainers.agent);
       const onGrowth = (fn: () => void) => deps.logs.onGrowth(path, fn);

@@ -6,7 +6,7 @@ import { encodeRecord } from "#api/log-record.ts";
 import { timestamp } from "#api/time.ts";
 import { parseLogQuery } from "#extension-api/logs/query.ts";
 import { createLogService } from "#extension-api/logs/service.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { FileLines } from "../node/file-lines.ts";
 import { AgentFileLog } from "./agent-file-log.ts";
 import { systemLogFiles } from "./log-file.ts";

@@ -12,11 +12,11 @@ import { createApiServer } from "#apiserver/index.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
 import type { Client } from "#kube/resource.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
-import { createMemoryStore, memoryVolume } from "#stores/filesystem/memory-store.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
+import { createMemoryStore, memoryVolume } from "#stores/testing/memory-store.ts";
 import { createArtifactServer } from "./artifact-server.ts";
 import { type ArtifactListener, listenForArtifacts } from "./artifact-server-http.ts";
 

@@ -19,7 +19,7 @@ import { maskedLogger } from "#runtime/logs/text-mask.ts";
 import { programEnvironment } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import { AttemptLog } from "./attempt-log.ts";
-import type { AgentDeps, Pools } from "./deps.ts";
+import type { Means } from "./deps.ts";
 import {
   executeRequest,
   exitEvent,
@@ -40,9 +40,7 @@ import { createService, isService } from "./services.ts";
 import { collect, stage, upload } from "./transfer.ts";
 import type { Workspaces } from "./workspaces.ts";
 
-export interface RunnerContext {
-  readonly deps: AgentDeps;
-  readonly pools: Pools;
+export interface RunnerContext extends Means {
   readonly workspaces: Workspaces;
   /** Ends with the agent process: nothing may happen after it. */
   readonly life: AbortSignal;
@@ -193,20 +191,20 @@ export class AttemptRunner {
   }
 
   #perform(effect: AttemptEffect): void {
-    const { deps, pools, workspaces, life } = this.#context;
+    const { deps, life } = this.#context;
     switch (effect.type) {
       case "claim":
         this.#answer(() => this.#claim());
         return;
       case "prepare":
         this.#answer(async (signal) => {
-          this.#prepared = await prepare(deps, pools, workspaces, this.#run, this.#layout, signal);
+          this.#prepared = await prepare(this.#context, this.#run, this.#layout, signal);
           this.#log.keepSecret(this.#prepared.variables?.secrets ?? []);
           return this.#prepared.event;
         });
         return;
       case "stage":
-        this.#answer((signal) => stage(deps, pools, this.#run, this.#layout, signal));
+        this.#answer((signal) => stage(this.#context, this.#run, this.#layout, signal));
         return;
       case "start":
         this.#answer((signal) => {
@@ -219,7 +217,7 @@ export class AttemptRunner {
         this.#answer(() => collect(deps, this.#layout, this.#log.secrets));
         return;
       case "upload":
-        this.#answer((signal) => upload(deps, pools, this.#run, this.#layout, this.#log.secrets, signal));
+        this.#answer((signal) => upload(this.#context, this.#run, this.#layout, this.#log.secrets, signal));
         return;
       case "kill":
         this.#kill();

@@ -76,6 +76,12 @@ export interface Pools {
   readonly transfer: Semaphore;
 }
 
+/** What the work for one attempt is done with. */
+export interface Means {
+  readonly deps: AgentDeps;
+  readonly pools: Pools;
+}
+
 /** How long a program has between SIGTERM and SIGKILL. */
 export const killGraceMs = 2000;
 

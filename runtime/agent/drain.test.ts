@@ -4,8 +4,8 @@ import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ApiRequest, failure, StatusError, TransportError } from "#kube/transport.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
 import { createDrain } from "./drain.ts";
 
 const drainMs = 60_000;

@@ -8,8 +8,8 @@ import { readAll } from "#files/bytes.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
 import { LogSpool } from "#runtime/logs/spool.ts";
-import { createMemoryStore } from "#stores/filesystem/memory-store.ts";
 import { type Store, StoreRefusedError, StoreUnavailableError } from "#stores/port.ts";
+import { createMemoryStore } from "#stores/testing/memory-store.ts";
 import { stream } from "#stores/testing/streams.ts";
 import { type KeeperDeps, LogKeeper } from "./log-keeper.ts";
 

@@ -13,7 +13,7 @@ import { MissingReferenceError } from "#runtime/references/port.ts";
 import { gitCredentials } from "#runtime/source/credentials.ts";
 import { SourceFailedError } from "#runtime/source/port.ts";
 import { fetchGitSource, writeInlineSource } from "#runtime/source/prepare.ts";
-import type { AgentDeps, Pools } from "./deps.ts";
+import type { AgentDeps, Means } from "./deps.ts";
 import { jobOf } from "./jobs.ts";
 import { patiently } from "./patience.ts";
 import { isTransientApiError } from "./run-status-writer.ts";
@@ -43,9 +43,7 @@ export interface Prepared {
 
 /** Reads what the Run refers to, makes the directories of the attempt, and puts its source in place. */
 export async function prepare(
-  deps: AgentDeps,
-  pools: Pools,
-  workspaces: Workspaces,
+  { deps, pools, workspaces }: Means & { readonly workspaces: Workspaces },
   run: Run,
   layout: RunLayout,
   signal: AbortSignal,
@@ -59,7 +57,7 @@ export async function prepare(
     // The bodies of calls to shell functions lie there.
     if (run.spec.mode?.function !== undefined) await deps.files.makeDirectory(layout.inputs);
     signal.throwIfAborted();
-    const script = await placeSource(deps, pools, lookup, run, layout, signal);
+    const script = await placeSource({ deps, pools }, lookup, run, layout, signal);
     const step = jobOf(run) === undefined ? undefined : await stepVariables(deps.files, run, layout, variables.env);
     return {
       event: { type: "PREPARED" },
@@ -115,8 +113,7 @@ async function findWorkspace(
 }
 
 async function placeSource(
-  { files, git }: AgentDeps,
-  pools: Pools,
+  { deps: { files, git }, pools }: Means,
   lookup: Lookup,
   run: Run,
   layout: RunLayout,

@@ -13,13 +13,12 @@ import { textMask } from "#runtime/logs/text-mask.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
 import { revealing } from "#runtime/outputs/revealing.ts";
 import { ArtifactInvalidError, type ArtifactStore, mayHeal, StoreUnavailableError } from "#stores/port.ts";
-import { type AgentDeps, type Pools, storePatienceMs } from "./deps.ts";
+import { type AgentDeps, type Means, storePatienceMs } from "./deps.ts";
 import { patiently } from "./patience.ts";
 
 /** Puts the artifact inputs of the Run in place; a store that is down is asked again until the Run is out of time. */
 export async function stage(
-  deps: AgentDeps,
-  pools: Pools,
+  { deps, pools }: Means,
   run: Run,
   layout: RunLayout,
   signal: AbortSignal,
@@ -103,8 +102,7 @@ function uploadDeadline(run: Run, now: number): number {
  * @param secrets values that must not become visible in the status, which has the names of artifacts
  */
 export async function upload(
-  deps: AgentDeps,
-  pools: Pools,
+  { deps, pools }: Means,
   run: Run,
   layout: RunLayout,
   secrets: readonly string[],

@@ -1,17 +1,17 @@
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
 import { runLayout } from "#files/layout.ts";
-import { MemoryFiles } from "#files/memory-files.ts";
 import type { Files } from "#files/port.ts";
 import { prepareRun } from "#files/runs.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
+import { MemoryFiles } from "#files/testing/memory-files.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { type CollectRequest, collectArtifacts } from "#runtime/artifacts/collect.ts";
 import { contentTypeOf } from "#runtime/artifacts/content-type.ts";
 import { type ArtifactLimits, defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
-import { createMemoryStore, memoryVolume } from "#stores/filesystem/memory-store.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { ArtifactInvalidError, StoreUnavailableError } from "#stores/port.ts";
 import { faultyFiles } from "#stores/testing/faulty-files.ts";
+import { createMemoryStore, memoryVolume } from "#stores/testing/memory-store.ts";
 
 const layout = runLayout("/workspace", { runUid: "u1", attempt: 1 });
 const dir = layout.artifacts;

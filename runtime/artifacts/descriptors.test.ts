@@ -5,7 +5,7 @@ import { afterAll, expect, test } from "vitest";
 import { runLayout } from "#files/layout.ts";
 import { prepareRun, removeRun } from "#files/runs.ts";
 import { openSystemFiles } from "#files/system-files.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { collectArtifacts } from "#runtime/artifacts/collect.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { stageInputs } from "#runtime/artifacts/stage.ts";

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { seededRandom } from "#kube/seeded-random.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { Semaphore } from "#runtime/agent/semaphore.ts";
 import { impatientStore } from "#runtime/artifacts/impatient-store.ts";
-import { createMemoryStore } from "#stores/filesystem/memory-store.ts";
 import { type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
+import { createMemoryStore } from "#stores/testing/memory-store.ts";
 
 const target = { runUid: "u", name: "a" };
 const options = { maxBytes: 1000 };

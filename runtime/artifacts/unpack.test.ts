@@ -8,9 +8,9 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { Pax } from "tar";
 import { afterEach, expect, test } from "vitest";
 import { readAll } from "#files/bytes.ts";
-import { MemoryFiles } from "#files/memory-files.ts";
 import type { Files } from "#files/port.ts";
 import { openSystemFiles } from "#files/system-files.ts";
+import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { defaultArtifactLimits, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { packDirectory } from "#runtime/artifacts/pack.ts";
 import {

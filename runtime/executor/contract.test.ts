@@ -1,7 +1,7 @@
-import { startTestExecutor } from "#runtime/executor/test-executor.ts";
 import { describeExecutorContract } from "#runtime/executor-contract.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { shellSubject } from "#runtime/proto/conformance.ts";
+import { startTestExecutor } from "#runtime/testing/test-executor.ts";
 
 describeExecutorContract("the process executor over gRPC", async (directory) => {
   const socketPath = `${directory}/executor.sock`;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { killAll, membersOf } from "#runtime/executor/kill.ts";
 import type { ProcessEntry, Processes, ProcessSignal } from "#runtime/executor/proc-scan.ts";
 

@@ -6,16 +6,16 @@ import { setImmediate as turn } from "node:timers/promises";
 import { Client, credentials, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { silentLogger } from "#kube/silent-logger.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { killExecutorProcesses, startExecutor } from "#runtime/executor/main.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
-import { startTestExecutor } from "#runtime/executor/test-executor.ts";
 import { type ExecutionEvent, ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { shellSubject } from "#runtime/proto/conformance.ts";
 import { eventsOf, exitOf, outputOf, until, untilFirstOutput } from "#runtime/proto/conformance-tools.ts";
 import { services } from "#runtime/proto/gen/schema.gen.ts";
 import { definitionOf } from "#runtime/proto/grpc.ts";
+import { startTestExecutor } from "#runtime/testing/test-executor.ts";
 
 let directory = "";
 beforeAll(async () => {

@@ -3,10 +3,10 @@ import { mkdtemp, open, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
-import { startTestExecutor, type TestExecutor } from "#runtime/executor/test-executor.ts";
 import type { ExecuteRequest, ExecutionId } from "#runtime/executor-client.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { eventsOf, exitOf, outputOf, until } from "#runtime/proto/conformance-tools.ts";
+import { startTestExecutor, type TestExecutor } from "#runtime/testing/test-executor.ts";
 
 let directory = "";
 let executor: TestExecutor;

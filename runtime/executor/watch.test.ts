@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import { deliver, type Reader } from "#runtime/executor/watch.ts";
 

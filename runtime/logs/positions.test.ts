@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { MemorySink } from "#runtime/testing/memory-sink.ts";
 import { defaultLogLimits } from "./limits.ts";
 import { secretPatterns } from "./masker.ts";
-import { MemorySink } from "./memory-sink.ts";
 import { RunLog } from "./run-log.ts";
 
 /** The records of a log that begins at some byte of the stream and takes it in chunks of these sizes. */

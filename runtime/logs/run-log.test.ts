@@ -2,14 +2,14 @@ import { Writable } from "node:stream";
 import { expect, test } from "vitest";
 import { type LogRecord, recordBytes } from "#api/log-record.ts";
 import { recordsOf } from "#api/record-line.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { defaultLogLimits, type LogLimits } from "#runtime/logs/limits.ts";
 import { secretPatterns } from "#runtime/logs/masker.ts";
-import { MemorySink } from "#runtime/logs/memory-sink.ts";
 import { RunLog } from "#runtime/logs/run-log.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
 import { createStreamSink } from "#runtime/logs/stream-sink.ts";
 import { Tail } from "#runtime/logs/tail.ts";
+import { MemorySink } from "#runtime/testing/memory-sink.ts";
 
 const runUid = "6a1f5a0e-5c1d-4f7e-9b9a-0d7d1b8a4c11";
 

@@ -2,11 +2,11 @@ import { fileURLToPath } from "node:url";
 import { loadSync } from "@grpc/proto-loader";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { createCodec } from "#runtime/proto/codec.ts";
 import type { Field } from "#runtime/proto/field.ts";
 import type { Messages } from "#runtime/proto/gen/messages.gen.ts";
 import { schema } from "#runtime/proto/gen/schema.gen.ts";
-import { MalformedMessageError } from "#runtime/proto/wire-reader.ts";
 
 /** The judge: a general protobuf library that parses runtime.proto itself. */
 const judge = loadSync(fileURLToPath(new URL("runtime.proto", import.meta.url)), {

@@ -2,8 +2,9 @@
  * Messages to bytes and back, driven by the generated tables. Small on purpose: a general protobuf library costs the executor
  * about 10 MB, and each megabyte makes every spawn slower. The tests hold it against such a library.
  */
+
+import { WireReader } from "#kube/wire-reader.ts";
 import type { Field, Schema } from "#runtime/proto/field.ts";
-import { WireReader } from "#runtime/proto/wire-reader.ts";
 import { WireWriter } from "#runtime/proto/wire-writer.ts";
 
 type Values = Record<string, unknown>;

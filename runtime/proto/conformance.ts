@@ -11,7 +11,7 @@ import { cancelChecks } from "#runtime/proto/conformance-cancel.ts";
 import { executeChecks } from "#runtime/proto/conformance-execute.ts";
 import { watchChecks } from "#runtime/proto/conformance-watch.ts";
 import { writeShellProgram } from "#runtime/proto/shell-program.ts";
-import type { SimulatedProgram } from "#runtime/simulated-program.ts";
+import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 
 /** A server under test. */
 export interface Subject {

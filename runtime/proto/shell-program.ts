@@ -1,6 +1,6 @@
 /** Adapter: programs that are data as scripts for a POSIX shell, so that one description runs on simulated and real executors. */
 import { mkdirSync, writeFileSync } from "node:fs";
-import { type SimulatedProgram, stepsOf } from "#runtime/simulated-program.ts";
+import { type SimulatedProgram, stepsOf } from "#runtime/testing/simulated-program.ts";
 
 /**
  * Writes the script and its data below `directory` and returns the path of the script. Start failures are not for scripts:

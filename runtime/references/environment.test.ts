@@ -1,8 +1,8 @@
 import { expect, test, vi } from "vitest";
 import type { EnvVar } from "#api/kinds/run.ts";
+import { MemoryReferences } from "#runtime/testing/memory-references.ts";
 import { programEnvironment } from "./environment.ts";
 import { Lookup } from "./lookup.ts";
-import { MemoryReferences } from "./memory-references.ts";
 import { MissingReferenceError } from "./port.ts";
 
 const references = new MemoryReferences();

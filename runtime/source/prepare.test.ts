@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { type RunLayout, runLayout } from "#files/layout.ts";
-import { MemoryFiles } from "#files/memory-files.ts";
 import { prepareRun } from "#files/runs.ts";
+import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { SourceFailedError } from "#runtime/source/port.ts";
 import { fetchGitSource, maxInlineBytes, writeInlineSource } from "#runtime/source/prepare.ts";
-import { createSimulatedGit } from "#runtime/source/simulated-git.ts";
+import { createSimulatedGit } from "#runtime/testing/simulated-git.ts";
 
 async function setup(workspace?: string): Promise<{ files: MemoryFiles; layout: RunLayout }> {
   const files = new MemoryFiles({ root: "/workspace", now: () => 0 });

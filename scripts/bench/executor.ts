@@ -2,8 +2,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startTestExecutor } from "#runtime/executor/test-executor.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { startTestExecutor } from "#runtime/testing/test-executor.ts";
 import { percentiles } from "./percentiles.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "bench-executor-"));

@@ -23,7 +23,11 @@ const krt = async (...args: readonly string[]) => {
 };
 
 /** Calls as fast as they come back, on so many connections; times in milliseconds. */
-async function measure(url: string, path: string, ca: string, token: string, calls: number, connections: number) {
+async function measure(
+  { url, path, ca, token }: Record<"url" | "path" | "ca" | "token", string>,
+  calls: number,
+  connections: number,
+) {
   const pool = new Pool(url, { connections, pipelining: 1, connect: { ca } });
   const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
   const run = async (left: number): Promise<number[]> => {
@@ -81,8 +85,8 @@ try {
   ];
   console.log("| | p50 / p95 / p99 / max ms, one caller | calls/s, eight callers |\n| --- | --- | --- |");
   for (const [name, url, path, count] of rows) {
-    const alone = await measure(url, path, ca ?? "", token?.trim() ?? "", count, 1);
-    const together = await measure(url, path, ca ?? "", token?.trim() ?? "", count, 8);
+    const alone = await measure({ url, path, ca: ca ?? "", token: token?.trim() ?? "" }, count, 1);
+    const together = await measure({ url, path, ca: ca ?? "", token: token?.trim() ?? "" }, count, 8);
     console.log(`| ${name} | ${percentiles(alone.times)} | ${Math.round(together.rate)} |`);
   }
 } finally {

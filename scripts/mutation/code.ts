@@ -2,7 +2,7 @@ import { globSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { Stryker } from "@stryker-mutator/core";
-import { seededRandom } from "#kube/seeded-random.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { type Equivalent, equivalents } from "./equivalents.ts";
 import { excludedMutations, type Place, placesOf, sample } from "./places.ts";
 

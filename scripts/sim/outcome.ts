@@ -1,9 +1,9 @@
 import type { SimulationResult } from "#test/simulation/simulate.ts";
 
 /** What is left of a world when it is over: its trace is too long to be handed from thread to thread. */
-export type Outcome = Pick<SimulationResult, "seed" | "violations" | "faults" | "seen" | "lasted">;
+export type SeedResult = Pick<SimulationResult, "seed" | "violations" | "faults" | "seen" | "lasted">;
 
-export const outcomeOf = ({ seed, violations, faults, seen, lasted }: SimulationResult): Outcome => ({
+export const outcomeOf = ({ seed, violations, faults, seen, lasted }: SimulationResult): SeedResult => ({
   seed,
   violations,
   faults,

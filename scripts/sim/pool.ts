@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import type { SimulationOptions } from "#test/simulation/simulate.ts";
-import type { Outcome } from "./outcome.ts";
+import type { SeedResult } from "./outcome.ts";
 
 /** Most of what a world makes is garbage at once: with more room for what is new, less of it is copied. */
 const maxYoungGenerationSizeMb = 64;
@@ -16,7 +16,7 @@ export async function runWorlds(
   seeds: Iterable<number>,
   options: Omit<SimulationOptions, "seed">,
   threads: number,
-  onEnd: (outcome: Outcome) => Promise<void> | void,
+  onEnd: (outcome: SeedResult) => Promise<void> | void,
 ): Promise<void> {
   const next = seeds[Symbol.iterator]();
   const work = async (): Promise<void> => {
@@ -27,7 +27,7 @@ export async function runWorlds(
           resourceLimits: { maxYoungGenerationSizeMb },
         });
         thread.postMessage({ ...options, seed });
-        const [outcome]: Outcome[] = await once(thread, "message");
+        const [outcome]: SeedResult[] = await once(thread, "message");
         if (outcome !== undefined) await onEnd(outcome);
       }
     } finally {

@@ -7,7 +7,6 @@ import { readAll } from "#files/bytes.ts";
 import type { Files } from "#files/port.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { systemRandom } from "#kube/system.ts";
-import { createMemoryStore, memoryVolume } from "#stores/filesystem/memory-store.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import {
   ArtifactInvalidError,
@@ -20,6 +19,7 @@ import {
 } from "#stores/port.ts";
 import { storeContract } from "#stores/testing/contract.ts";
 import { type Faults, faultyFiles } from "#stores/testing/faulty-files.ts";
+import { createMemoryStore, memoryVolume } from "#stores/testing/memory-store.ts";
 import { stream } from "#stores/testing/streams.ts";
 
 /** Beyond the contract: what lies on the volume. `files` reaches below the store to look and to break things. */

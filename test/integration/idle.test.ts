@@ -11,8 +11,8 @@ import { createWorkflowActionController } from "#controllers/workflow-action/ind
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
 import { controllerReference, pods, replicaSets } from "#kube/builtin.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { ControlPlane } from "./support/control-plane.ts";
 
 const namespace = "default";

@@ -8,13 +8,13 @@ import { createApiServer } from "#apiserver/index.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
 import type { Clock } from "#kube/ports.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { runSweeper } from "#runtime/agent/sweeper.ts";
-import { memoryVolume } from "#stores/filesystem/memory-store.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import type { ArtifactStore } from "#stores/port.ts";
+import { memoryVolume } from "#stores/testing/memory-store.ts";
 
 const hour = 3_600_000;
 const namespace = "default";

@@ -17,15 +17,15 @@ import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
 import { sweepArtifacts } from "#runtime/agent/artifact-sweep.ts";
-import { memoryVolume } from "#stores/filesystem/memory-store.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { ArtifactStore } from "#stores/port.ts";
+import { memoryVolume } from "#stores/testing/memory-store.ts";
 import { Interleaving, Killed } from "#test/support/interleaving.ts";
 
 const namespace = "default";

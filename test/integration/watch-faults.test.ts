@@ -6,7 +6,7 @@ import { parseTime, timestamp } from "#api/time.ts";
 import { createPersistentWorkspace } from "#controllers/persistent-workspace/index.ts";
 import { controllerReference, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 import { ControlPlane } from "./support/control-plane.ts";
 

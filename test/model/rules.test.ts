@@ -80,7 +80,7 @@ test.each(kinds)(
     // A write may also leave the phase as it is.
     for (const state of Object.keys(each.machine.states)) reached.add(`${state} ${state}`);
     const together = closure(reached);
-    const admits = evaluator(statusRules()[kind].rule);
+    const admits = evaluator(statusRules()[kind]?.rule ?? "");
     for (const from of phases) {
       for (const to of phases) {
         expect(admits({ phase: from }, { phase: to }), `${from} -> ${to}`).toBe(together.has(`${from} ${to}`));
@@ -141,7 +141,7 @@ function closure(pairs: ReadonlySet<string>): Set<string> {
 }
 
 test.each(kinds)("a status of $kind begins as Pending", ({ kind, phases }) => {
-  const admits = evaluator(statusRules()[kind].rule);
+  const admits = evaluator(statusRules()[kind]?.rule ?? "");
   for (const phase of phases) expect(admits(undefined, { phase }), phase).toBe(phase === "Pending");
 });
 

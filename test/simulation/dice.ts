@@ -1,6 +1,6 @@
 import { fnv1a32 } from "#api/hash.ts";
 import type { Random } from "#kube/ports.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 
 /** Throws dice on a {@link Random}; each purpose has its own, so that one kind of event does not shift all others. */
 export class Dice {

@@ -1,6 +1,6 @@
 import type { Amounts } from "#api/quantity.ts";
-import { MemoryFiles } from "#files/memory-files.ts";
 import type { Files } from "#files/port.ts";
+import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { sleep } from "#kube/ports.ts";
 import {
   type ExecuteRequest,
@@ -10,8 +10,8 @@ import {
   ExecutorUnavailableError,
   executionKey,
 } from "#runtime/executor-client.ts";
-import { type ExecutorMethod, SimulatedExecutor } from "#runtime/simulated-executor.ts";
-import type { SimulatedProgram } from "#runtime/simulated-program.ts";
+import { type ExecutorMethod, SimulatedExecutor } from "#runtime/testing/simulated-executor.ts";
+import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import type { Life } from "./life.ts";
 import type { PodFacts, Rule } from "./rules/rule.ts";
 import { readScript } from "./script.ts";

@@ -1,4 +1,4 @@
-import type { SimulatedFile, SimulatedOutput, SimulatedProgram } from "#runtime/simulated-program.ts";
+import type { SimulatedFile, SimulatedOutput, SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 
 /**
  * The scripts of the simulation: what a program does, one command a line, in words that are a valid shell script too, so

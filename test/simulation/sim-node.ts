@@ -1,7 +1,7 @@
 import { encodeRecord } from "#api/log-record.ts";
 import { podVolumes } from "#api/pod-layout.ts";
-import { MemoryFiles } from "#files/memory-files.ts";
 import { type Files, FilesError } from "#files/port.ts";
+import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { createClient } from "#kube/client.ts";
 import { nodeLayout } from "#local/node/layout.ts";
 import type { Process, Processes, StartRequest } from "#local/node/processes.ts";

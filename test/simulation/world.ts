@@ -15,7 +15,7 @@ import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { localAdmission } from "#local/admission.ts";
 import { controllerUser, systemUser } from "#local/identities.ts";
 import { Dice } from "./dice.ts";

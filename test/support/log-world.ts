@@ -13,11 +13,11 @@ import {
 import { type PodLogs, podLogs } from "#extension-api/pod-logs/pod-logs.ts";
 import { createClient } from "#kube/client.ts";
 import type { Clock } from "#kube/ports.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { systemClock } from "#kube/system.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
 import { AgentFileLog } from "#local/logs/agent-file-log.ts";
 import type { LogFile } from "#local/logs/line-file.ts";
 import { StoredLog } from "./stored-log.ts";
@@ -127,8 +127,7 @@ export class LogWorld {
       open: async ({ name, uid }) => {
         if (this.unavailable) throw new LogUnavailableError("the node does not answer");
         const pod = this.pods.get(name);
-        if (pod === undefined || (uid !== undefined && uid !== pod.uid))
-          throw new PodGoneError(`Pod ${name} does not exist any more, and its log went with it`);
+        if (pod === undefined || (uid !== undefined && uid !== pod.uid)) throw new PodGoneError(name);
         const files = { open: () => pod.file(), pipesDrained: async () => {} };
         const onGrowth = (fn: () => void) => {
           pod.listeners.add(fn);

@@ -1,3 +1,5 @@
+import { RunSpec } from "#api/kinds/run.ts";
+import { boundOf } from "#api/schema.ts";
 import { tooLong } from "#api/validation/rule.ts";
 import type { Expression, Template } from "../expressions/compile.ts";
 import { located } from "../expressions/position.ts";
@@ -42,8 +44,8 @@ export type ScriptResult =
   | { readonly ok: true; readonly script: Script }
   | { readonly ok: false; readonly errors: readonly FieldError[] };
 
-/** Most characters of `source.inline` of a Run (as in its schema). */
-const maxSource = 262_144;
+/** Most characters of `source.inline` of a Run. */
+const maxSource = boundOf(RunSpec.properties.source.properties.inline);
 
 const placers: Readonly<Record<Exclude<Language, "other">, Placer>> = {
   bash: (text, spans) => placeInShell(text, spans, "bash"),

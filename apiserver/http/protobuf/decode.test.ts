@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { decodeProtobuf, UnknownMessageError } from "./decode.ts";
-import { WireError } from "./wire.ts";
 
 /** A varint. */
 function varint(value: number | bigint): number[] {
@@ -128,5 +128,5 @@ test.each([
   ["a time beyond all years", object("v1", "Secret", bytes(1, bytes(8, number(1, 2n ** 62n))))],
   ["a number in place of a message", object("v1", "Secret", number(1, 5))],
 ])("%s is refused", (_sentence, body) => {
-  expect(() => decodeProtobuf(body)).toThrow(WireError);
+  expect(() => decodeProtobuf(body)).toThrow(MalformedMessageError);
 });

@@ -1,6 +1,7 @@
 import { isObject, type JsonObject, setOwn } from "#apiserver/json.ts";
+import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { messages } from "./messages.ts";
-import { readFields, WireError, type WireField } from "./wire.ts";
+import { readFields, type WireField } from "./wire.ts";
 
 /** What Kubernetes puts before a protobuf object. */
 const magic = Buffer.from("k8s\0");
@@ -32,10 +33,11 @@ function parseField(text: string): Field {
 /**
  * An object in Kubernetes' protobuf form as the JSON that would say the same.
  *
- * @throws WireError when the bytes are no such object, UnknownMessageError for a kind that is not read in this form
+ * @throws MalformedMessageError when the bytes are no such object, UnknownMessageError for a kind that is not read in this form
  */
 export function decodeProtobuf(bytes: Buffer): JsonObject {
-  if (!bytes.subarray(0, magic.length).equals(magic)) throw new WireError("the body does not begin like one");
+  if (!bytes.subarray(0, magic.length).equals(magic))
+    throw new MalformedMessageError("the body does not begin like one");
   const { typeMeta, raw } = decodeMessage("Unknown", bytes.subarray(magic.length));
   const { apiVersion = "", kind = "" } = isObject(typeMeta) ? typeMeta : {};
   if (typeof kind !== "string" || !kinds.has(kind)) throw new UnknownMessageError(String(kind));
@@ -109,7 +111,8 @@ function decodeTime(bytes: Buffer): string | undefined {
   const seconds = [...readFields(bytes)].find(({ number }) => number === 1)?.value;
   if (seconds === undefined) return undefined;
   const time = Number(BigInt.asIntN(64, asNumber(seconds)));
-  if (!(time >= years.first && time < years.end)) throw new WireError("a time is none of the years 0 to 9999");
+  if (!(time >= years.first && time < years.end))
+    throw new MalformedMessageError("a time is none of the years 0 to 9999");
   return `${new Date(time * 1000).toISOString().slice(0, 19)}Z`;
 }
 
@@ -121,11 +124,11 @@ function decodeIntOrString(bytes: Buffer): number | string {
 }
 
 function asBytes(value: WireField["value"]): Buffer {
-  if (typeof value === "bigint") throw new WireError("a number stands where bytes belong");
+  if (typeof value === "bigint") throw new MalformedMessageError("a number stands where bytes belong");
   return value;
 }
 
 function asNumber(value: WireField["value"]): bigint {
-  if (typeof value !== "bigint") throw new WireError("bytes stand where a number belongs");
+  if (typeof value !== "bigint") throw new MalformedMessageError("bytes stand where a number belongs");
   return value;
 }

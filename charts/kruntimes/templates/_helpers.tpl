@@ -67,3 +67,12 @@ each would refuse what the other writes.
 {{- end }}
 {{- if and (dig "controlPlane" "enabled" true .Values.AsMap) (or (has $own $owners) (not $owners)) }}true{{ end }}
 {{- end -}}
+
+{{/* The plurals of all our kinds, with commas: the generated definitions are named by them. */}}
+{{- define "kruntimes.resources" -}}
+{{- $all := list }}
+{{- range $path, $_ := .Files.Glob "generated/crds/*.yaml" }}
+{{- $all = append $all (base $path | trimPrefix "kruntimes.io_" | trimSuffix ".yaml") }}
+{{- end }}
+{{- join ", " $all }}
+{{- end -}}

@@ -7,7 +7,7 @@ import { isTerminal } from "#api/runs.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreRun, runMachine, runStatus } from "#machines/run.ts";
-import { Engine, type Outcome, type Task } from "../engine.ts";
+import { Engine, type Task, type WriteResult } from "../engine.ts";
 import type { Plugins } from "../framework.ts";
 import { newCounters } from "../metrics.ts";
 import type { Objects } from "../objects.ts";
@@ -146,7 +146,7 @@ export class FakeCluster {
     this.engine.finished(task, this.#write(task, fault));
   }
 
-  #write({ run, intent }: Task, fault: "lost" | "unseen" | undefined): Outcome {
+  #write({ run, intent }: Task, fault: "lost" | "unseen" | undefined): WriteResult {
     const { key, uid } = run;
     const known = this.runs.seen.get(key);
     if (known?.metadata.uid !== uid) return { kind: "superseded" };

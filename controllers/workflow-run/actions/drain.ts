@@ -55,6 +55,7 @@ export function drain(
       outcome: verdict.outcome,
       ...(verdict.outcome === "Failed" && { reason: verdict.reason }),
       message: clip(verdict.message),
+      ...(verdict.outcome === "Failed" && verdict.causes && { causes: verdict.causes }),
     };
     answers.push(answer);
     if (verdict.outcome === "Failed" || verdict.snapshot === current) continue;

@@ -63,7 +63,7 @@ function open(
   const events: { gate: ActiveGate; event: StepGateEvent }[] = [];
   for (const gate of gates) {
     const result = gateOutputs(gate.node.name, gate.work.outputs, supplied);
-    if (!result.ok) return refuse("InvalidOutputParameters", result.message);
+    if (!result.ok) return refuse("InvalidOutputParameters", result.message, result.causes);
     if (!room(bytesOf(result.outputs))) {
       const message = `the outputs of gate ${gate.node.name} do not fit into the status of the WorkflowRun`;
       return refuse("InvalidOutputParameters", message);

@@ -1,3 +1,4 @@
+import type { Cause } from "#api/causes.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { ActionFailureReason } from "#machines/workflow-action.ts";
 import type { WorkflowRunEvent, WorkflowRunSnapshot } from "#machines/workflow-run.ts";
@@ -29,10 +30,16 @@ export interface ApplyContext {
 /** What was made of an action. The snapshot is the very one that it was applied to when nothing had to change. */
 export type Verdict =
   | { readonly outcome: "Succeeded"; readonly snapshot: WorkflowRunSnapshot; readonly message: string }
-  | { readonly outcome: "Failed"; readonly reason: ActionFailureReason; readonly message: string };
+  | {
+      readonly outcome: "Failed";
+      readonly reason: ActionFailureReason;
+      readonly message: string;
+      readonly causes?: Cause[];
+    };
 
-export const refuse = (reason: ActionFailureReason, message: string): Verdict => ({
+export const refuse = (reason: ActionFailureReason, message: string, causes?: Cause[]): Verdict => ({
   outcome: "Failed",
   reason,
   message,
+  ...(causes && { causes }),
 });

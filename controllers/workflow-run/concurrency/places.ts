@@ -1,4 +1,5 @@
-import type { ConcurrencyStatus, JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { ConcurrencyStatus, type JobStatus, type WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import { boundOf } from "#api/schema.ts";
 import { timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { concurrencyMachine, concurrencyStatus, restoreConcurrency } from "#machines/concurrency.ts";
@@ -8,8 +9,8 @@ import type { ConcurrencyPlan } from "#workflows/plan.ts";
 import { holds } from "../conditions.ts";
 import type { Turns } from "./groups.ts";
 
-/** Characters of the name of a group; the schema has the same. */
-const maxGroup = 256;
+/** Characters of the name of a group. */
+const maxGroup = boundOf(ConcurrencyStatus.properties.group);
 
 /** The places of one run and its jobs in concurrency groups, during one pass. Nobody's turn comes before the place is stored. */
 export class Places {

@@ -1,15 +1,15 @@
 import { formatDuration } from "#api/duration.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
-import { isActive, mustStartAnother, noStepEnded, sumOfSteps } from "#machines/derive.ts";
+import { isActive, mustStartAnother, noStepEnded } from "#machines/derive.ts";
 import type { StepActionEvent } from "#machines/step-action.ts";
-import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
 import type { ActionWork, StepPlan } from "#workflows/plan.ts";
-import { type Budget, noRoom } from "../budget.ts";
+import type { Budget } from "../budget.ts";
 import type { Course } from "../cleanup.ts";
 import { holds } from "../conditions.ts";
 import { type JobContext, whyGone, workspaceOf } from "../job-context.ts";
-import { outerValues, ownValues, type StepPlace } from "./place.ts";
+import { hasStopped, leftBehind, observeSum } from "../work/observe-chain.ts";
+import { ownValues, type StepPlace } from "./place.ts";
 
 /** A step that uses an Action, and what its decisions look at. */
 export interface ActionContext {
@@ -33,45 +33,23 @@ export function observeAction(input: ActionContext, step: StepStatus): StepActio
   const { now } = context;
   const steps = step.steps ?? [];
   const continued = () => (passesOver(input) ? { continued: true } : {});
-  if (step.phase === "Stopping") {
-    const cleansUp = input.course === "cleans up" && steps.some(({ phase }) => phase === "Waiting");
-    if (cleansUp || steps.some(isActive)) return undefined;
-    return { type: "STEPS_ENDED", ...leftOutputs(input), ...continued(), now };
-  }
-  switch (sumOfSteps(steps)) {
-    case "Failed":
-      return { type: "STEP_FAILED", ...leftOutputs(input), ...continued(), now };
-    case "Succeeded": {
-      const values = outerValues(inner);
-      const result = values.ok
-        ? evaluateOutputs(work.plan.outputs, values.values)
-        : { ...values, reason: "ExpressionFailed" as const };
-      if (result.ok && budget.takeOutputs(result.outputs)) {
-        return { type: "STEPS_SUCCEEDED", outputs: result.outputs, now };
-      }
-      const { reason, message } = result.ok ? noRoom : result;
-      return { type: "OUTPUTS_FAILED", reason, message, ...continued(), now };
-    }
-    default:
-      break;
-  }
+  const end = { place: inner, outputs: work.plan.outputs, continued, budget, now };
+  if (step.phase === "Stopping")
+    return hasStopped(steps, input.course) ? { type: "STEPS_ENDED", ...leftBehind(end) } : undefined;
+  const summed = observeSum(steps, end);
+  if (summed !== undefined) return summed;
   if (isEnding) return { type: "CANCEL" };
   const deadline = actionDeadline(plan, step);
   if (deadline !== undefined && now >= deadline) {
     const message = `the step took longer than ${formatDuration(plan.timeoutMs ?? 0)}`;
-    return { type: "TIME_OUT", message, ...(steps.some(isActive) ? {} : leftOutputs(input)), ...continued(), now };
+    return { type: "TIME_OUT", message, ...(steps.some(isActive) ? { ...continued(), now } : leftBehind(end)) };
   }
   // Files that nobody has used are the job's business: it takes a new workspace.
   const isMissed = mustStartAnother(steps) && !noStepEnded(input.job.steps ?? []);
   const gone = isMissed ? whyGone(workspaceOf(context, input.job)) : undefined;
-  return gone === undefined ? undefined : { type: "WORKSPACE_LOST", message: gone, ...leftOutputs(input), now };
-}
-
-/** The outputs of an Action that ends without success, as far as they have a value and there is room for them. */
-function leftOutputs({ inner, work, budget }: ActionContext): { outputs?: Record<string, string> } {
-  const values = outerValues(inner);
-  const outputs = values.ok ? knownOutputs(work.plan.outputs, values.values) : {};
-  return Object.keys(outputs).length > 0 && budget.takeOutputs(outputs) ? { outputs } : {};
+  return gone === undefined
+    ? undefined
+    : { type: "WORKSPACE_LOST", message: gone, ...leftBehind(end), continued: false };
 }
 
 /** When a step that uses an Action is out of time; undefined without a limit, and when it is not at work. */

@@ -11,11 +11,9 @@ import { buildRun, runNameOf } from "../build-run.ts";
 import { holds } from "../conditions.ts";
 import { type JobContext, whyGone, workspaceOf } from "../job-context.ts";
 import { messageOf } from "../waiting.ts";
+import { firstSeen, observeAbsence, sightingDelayMs } from "../work/observe-child.ts";
 import { cannotStart } from "./chain.ts";
 import { ownValues, type StepPlace } from "./place.ts";
-
-/** That a child Run exists is written down once it is this old: most have ended by then, and a write is saved. */
-export const sightingDelayMs = 1000;
 
 /** One step that is a script, and what its decisions look at. */
 export interface StepContext {
@@ -62,18 +60,10 @@ export function observeRun(input: StepContext, step: StepStatus): StepEvent | un
   const found = seen.runs.get(name) ?? { kind: "absent" };
   const nextName = () => runNameOf(context, job, plan, place.parent, (step.collision ?? 0) + 1);
 
-  if (found.kind === "foreign") {
-    if (step.phase === "Stopping") return { type: "RUN_MISSING", now };
-    const message = `a Run named ${name} exists and belongs to somebody else`;
-    return { type: "NAME_TAKEN", runName: nextName(), message, now };
-  }
-  const refusal = seen.refused.get(name);
-  if (found.kind === "absent") {
-    // Nothing new begins in a job that ends: a Run that was ordered, and is not there, is not wanted any more.
-    if (isEnding && step.phase === "Running") return { type: "CANCEL" };
-    if (refusal !== undefined && step.phase === "Running")
-      return { type: "RUN_REFUSED", message: input.budget.fit(refusal), now };
-    return { type: "RUN_MISSING", now };
+  if (found.kind !== "ours") {
+    const child = { kind: "Run", name, isTaken: found.kind === "foreign", isStopping: step.phase === "Stopping" };
+    const cancel = isEnding ? ({ type: "CANCEL" } as const) : undefined;
+    return observeAbsence(context, { ...child, nextName: () => ({ runName: nextName() }), cancel }, input.budget);
   }
   const run = found.object;
   const ended = observeEnd(run, input);
@@ -82,7 +72,7 @@ export function observeRun(input: StepContext, step: StepStatus): StepEvent | un
   if (isEnding) return { type: "CANCEL" };
   const lost = lostFiles(context, job);
   if (lost !== undefined && neverClaimed(run)) return observeLostFiles(job, lost, nextName, now);
-  return observeProgress(run, input, seen.sightings.get(run.metadata.uid ?? "") ?? now);
+  return observeProgress(run, input, firstSeen(context, run));
 }
 
 /** No attempt of it ever began, and none can begin while it is in this phase. */
@@ -91,7 +81,7 @@ export const neverClaimed = (run: Run): boolean =>
 
 /** Its files are gone before it began. The first step takes a new workspace; a later one would miss what came before. */
 function observeLostFiles(job: JobStatus, message: string, nextName: () => string, now: number): StepEvent | undefined {
-  if (!noStepEnded(job.steps ?? [])) return { type: "RUN_FAILED", reason: "WorkspaceLost", message, now };
+  if (!noStepEnded(job.steps ?? [])) return { type: "CHILD_FAILED", reason: "WorkspaceLost", message, now };
   // Without a new workspace a new Run is of no use: the job ends the step.
   return hasNamesLeft(job) ? { type: "REPLACE", runName: nextName(), message, now } : undefined;
 }
@@ -109,7 +99,7 @@ function observeEnd(run: Run, input: StepContext): StepEvent | undefined {
   };
   const failed = (reason: Exclude<RunFailureReason, "Cancelled">, left: Left): StepEvent => {
     const continued = passesOver(input);
-    return { type: "RUN_FAILED", reason, ...(continued && { continued }), ...end, ...left };
+    return { type: "CHILD_FAILED", reason, ...(continued && { continued }), ...end, ...left };
   };
   const { outputs } = status;
   switch (status.phase) {
@@ -124,13 +114,13 @@ function observeEnd(run: Run, input: StepContext): StepEvent | undefined {
         const text = `with those of Run ${run.metadata.name} the job has ${artifacts} artifacts of different names, and ${maxJobArtifacts} is the most: leave a directory as one artifact, or use another job`;
         return failed("ArtifactInvalid", { message: text, ...(outputs && { outputs }) });
       }
-      return { type: "RUN_SUCCEEDED", ...(outputs && { outputs }), ...end };
+      return { type: "CHILD_SUCCEEDED", ...(outputs && { outputs }), ...end };
     }
     case "Failed":
     case "Timeout":
       return failed(failureOf(status.reason), leftBy(run, input));
     case "Cancelled":
-      return { type: "RUN_CANCELLED", ...end, ...leftBy(run, input) };
+      return { type: "CHILD_CANCELLED", ...end, ...leftBy(run, input) };
     default:
       return undefined;
   }
@@ -180,7 +170,7 @@ function observeProgress(run: Run, input: StepContext, since: number): StepEvent
   const waits = phase === "Pending" && reason !== undefined;
   if (!waits && now - since < sightingDelayMs) return undefined;
   return {
-    type: "RUN_SEEN",
+    type: "CHILD_SEEN",
     startTime: startTime ?? run.metadata.creationTimestamp ?? timestamp(since),
     ...(attempt !== undefined && attempt > 1 && { attempt }),
     ...(waits ? { reason, ...(message === undefined ? {} : { message }) } : {}),

@@ -2,8 +2,7 @@
 import { afterAll, beforeAll, expect, describe as group, test } from "vitest";
 import { workspaceFinalizer } from "#api/labels.ts";
 import type { KubeObject, Resource } from "#api/meta.ts";
-import * as resources from "#api/resources.ts";
-import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
+import { ownResources, persistentWorkspaces, workflowRuns } from "#api/resources.ts";
 import { type Client, pathOf, type ResourceType } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { lifecycles } from "#machines/index.ts";
@@ -57,7 +56,7 @@ const cases = lifecycles.flatMap(({ name, machine, persistence }) => {
   if (persistence?.path !== "") return [];
   const { kind } = persistence;
   const sample = samples[kind];
-  const resource = Object.values(resources).find((each) => each.kind === kind);
+  const resource = ownResources.find((each) => each.kind === kind);
   if (sample === undefined || resource === undefined) throw new RangeError(`no sample of a ${kind} to move`);
   const chart = describe(machine);
   const table = uniteTables(transitionTable(chart), released.charts[name]?.table);

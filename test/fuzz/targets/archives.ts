@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
 import fc from "fast-check";
 import { readAll } from "#files/bytes.ts";
-import { MemoryFiles } from "#files/memory-files.ts";
+import { MemoryFiles } from "#files/testing/memory-files.ts";
 import type { TreeLimits } from "#runtime/artifacts/limits.ts";
 import { packDirectory } from "#runtime/artifacts/pack.ts";
 import { checksum, type RawEntry, tar, tarEntry, treeOf } from "#runtime/artifacts/testing/archives.ts";

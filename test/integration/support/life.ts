@@ -3,8 +3,8 @@ import { createWorkflowActionController } from "#controllers/workflow-action/ind
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { type Transport, TransportError } from "#kube/transport.ts";
 import type { ControlPlane } from "./control-plane.ts";
 

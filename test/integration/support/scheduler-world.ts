@@ -11,9 +11,9 @@ import { controllerReference, type Pod, pods, type ReplicaSet, replicaSets, type
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
 import type { Logger } from "#kube/ports.ts";
-import { seededRandom } from "#kube/seeded-random.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
-import { VirtualClock } from "#kube/virtual-clock.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 
 const crds = readdirSync("crds").map((file) => parse(readFileSync(`crds/${file}`, "utf8")) as CustomResourceDefinition);
 export const namespace = "default";

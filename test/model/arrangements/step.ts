@@ -12,15 +12,15 @@ const startTime = "2025-07-06T12:00:03.000000Z";
 const runName = "ci-build-test-1a2b3c4d";
 
 const start: StepEvent = { type: "START", runName, now };
-const succeeded: StepEvent = { type: "RUN_SUCCEEDED", exitCode: 0, now };
-const failed: StepEvent = { type: "RUN_FAILED", reason: "ExitNonZero", message, exitCode: 3, now };
-const runCancelled: StepEvent = { type: "RUN_CANCELLED", message, now };
-const missing: StepEvent = { type: "RUN_MISSING", now };
+const succeeded: StepEvent = { type: "CHILD_SUCCEEDED", exitCode: 0, now };
+const failed: StepEvent = { type: "CHILD_FAILED", reason: "ExitNonZero", message, exitCode: 3, now };
+const runCancelled: StepEvent = { type: "CHILD_CANCELLED", message, now };
+const missing: StepEvent = { type: "CHILD_MISSING", now };
 const taken: StepEvent = { type: "NAME_TAKEN", runName: "ci-build-test-5e6f7a8b", message, now };
-const refused: StepEvent = { type: "RUN_REFUSED", message, now };
+const refused: StepEvent = { type: "CHILD_REFUSED", message, now };
 const replace: StepEvent = { type: "REPLACE", runName: "ci-build-test-9c0d1e2f", message, now };
-const seen: StepEvent = { type: "RUN_SEEN", startTime };
-const waits: StepEvent = { type: "RUN_SEEN", startTime, reason: "InsufficientCapacity", message };
+const seen: StepEvent = { type: "CHILD_SEEN", startTime };
+const waits: StepEvent = { type: "CHILD_SEEN", startTime, reason: "InsufficientCapacity", message };
 const cancel: StepEvent = { type: "CANCEL" };
 
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as ReturnType<typeof restoreStep>).context.status;
@@ -148,22 +148,22 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
       await stage.exists();
       await stage.fail("build", "test");
     },
-    async RUN_SEEN(stage, { reason, message: says }) {
+    async CHILD_SEEN(stage, { reason, message: says }) {
       const name = await stage.runName();
       // Seen again, or still there after a while.
       if (reason === undefined) await touch(stage, name);
       else await stage.setRun("build", stage.subjectStep, { phase: "Pending", reason, ...(says && { message: says }) });
     },
-    RUN_SUCCEEDED: (stage) => stage.succeed("build", stage.subjectStep),
-    RUN_FAILED: (stage) => stage.fail("build", stage.subjectStep),
-    RUN_CANCELLED: (stage) => stage.cancelled("build", stage.subjectStep),
-    async RUN_MISSING(stage) {
+    CHILD_SUCCEEDED: (stage) => stage.succeed("build", stage.subjectStep),
+    CHILD_FAILED: (stage) => stage.fail("build", stage.subjectStep),
+    CHILD_CANCELLED: (stage) => stage.cancelled("build", stage.subjectStep),
+    async CHILD_MISSING(stage) {
       await stage.deleteChild(runs, await stage.runName());
     },
     async NAME_TAKEN(stage) {
       await stage.usurp(runs, await stage.runName());
     },
-    async RUN_REFUSED(stage) {
+    async CHILD_REFUSED(stage) {
       const name = await stage.runName();
       stage.refuses = runs.kind;
       await stage.deleteChild(runs, name);

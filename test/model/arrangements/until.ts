@@ -1,5 +1,5 @@
 import { setImmediate as turn } from "node:timers/promises";
-import type { VirtualClock } from "#kube/virtual-clock.ts";
+import type { VirtualClock } from "#kube/testing/virtual-clock.ts";
 
 /** Turns of the event loop within which whatever needs no time has happened. */
 const turns = 30;

@@ -36,29 +36,29 @@ export const stepOracle: Oracle = {
   heeds: {
     Waiting: always("START", "CANNOT_START", "SKIP"),
     Running: {
-      ...always("RUN_SUCCEEDED", "RUN_FAILED", "RUN_CANCELLED", "RUN_MISSING"),
-      ...always("NAME_TAKEN", "RUN_REFUSED", "REPLACE", "CANCEL"),
-      RUN_SEEN: (before, event) =>
+      ...always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_CANCELLED", "CHILD_MISSING"),
+      ...always("NAME_TAKEN", "CHILD_REFUSED", "REPLACE", "CANCEL"),
+      CHILD_SEEN: (before, event) =>
         !has(before, "startTime") ||
         before.reason !== field(event, "reason") ||
         !saysSame(before.message, field(event, "message")) ||
         number(field(event, "attempt") ?? before.attempt) !== number(before.attempt),
     },
-    Stopping: always("RUN_SUCCEEDED", "RUN_FAILED", "RUN_CANCELLED", "RUN_MISSING", "CANCEL"),
+    Stopping: always("CHILD_SUCCEEDED", "CHILD_FAILED", "CHILD_CANCELLED", "CHILD_MISSING", "CANCEL"),
   },
   leadsTo: {
     START: ["Running"],
     CANNOT_START: ["Failed"],
     SKIP: ["Skipped"],
-    RUN_SEEN: ["stays"],
-    RUN_SUCCEEDED: ["Succeeded"],
-    RUN_FAILED: ["Failed"],
-    RUN_CANCELLED: ({ before }) => [before.phase === "Stopping" ? "Cancelled" : "Failed"],
-    RUN_MISSING: ({ before }) =>
+    CHILD_SEEN: ["stays"],
+    CHILD_SUCCEEDED: ["Succeeded"],
+    CHILD_FAILED: ["Failed"],
+    CHILD_CANCELLED: ({ before }) => [before.phase === "Stopping" ? "Cancelled" : "Failed"],
+    CHILD_MISSING: ({ before }) =>
       before.phase === "Stopping" ? ["Cancelled"] : [has(before, "startTime") ? "Failed" : "Running"],
     // What was seen to exist and has gone was deleted; before that, there are 100 more names to try.
     NAME_TAKEN: ({ before }) => (!has(before, "startTime") && hasNames(before) ? ["stays"] : ["Failed"]),
-    RUN_REFUSED: ["Failed"],
+    CHILD_REFUSED: ["Failed"],
     REPLACE: ({ before }) => (hasNames(before) ? ["stays"] : ["Failed"]),
     CANCEL: ["Stopping"],
   },

@@ -11,18 +11,18 @@ export const stepSamples: Samples<StepEvent> = {
   START: [{ type: "START", runName: "ci-build-test-1a2b3c4d", now: at(1) }],
   CANNOT_START: [{ type: "CANNOT_START", reason: "ExpressionFailed", message, now: at(1) }],
   SKIP: [{ type: "SKIP", reason: "StepFailed", message, now: at(1) }],
-  RUN_SEEN: [
-    { type: "RUN_SEEN", startTime },
-    { type: "RUN_SEEN", startTime, reason: "InsufficientCapacity", message },
-    { type: "RUN_SEEN", startTime, attempt: 2 },
+  CHILD_SEEN: [
+    { type: "CHILD_SEEN", startTime },
+    { type: "CHILD_SEEN", startTime, reason: "InsufficientCapacity", message },
+    { type: "CHILD_SEEN", startTime, attempt: 2 },
   ],
-  RUN_SUCCEEDED: [
-    { type: "RUN_SUCCEEDED", exitCode: 0, outputs: { tests: "passed" }, startTime, completionTime, now: at(9) },
-    { type: "RUN_SUCCEEDED", now: at(9) },
+  CHILD_SUCCEEDED: [
+    { type: "CHILD_SUCCEEDED", exitCode: 0, outputs: { tests: "passed" }, startTime, completionTime, now: at(9) },
+    { type: "CHILD_SUCCEEDED", now: at(9) },
   ],
-  RUN_FAILED: [
+  CHILD_FAILED: [
     {
-      type: "RUN_FAILED",
+      type: "CHILD_FAILED",
       reason: "ExitNonZero",
       message,
       exitCode: 1,
@@ -31,12 +31,12 @@ export const stepSamples: Samples<StepEvent> = {
       completionTime,
       now: at(9),
     },
-    { type: "RUN_FAILED", reason: "ExitNonZero", message, continued: true, now: at(9) },
+    { type: "CHILD_FAILED", reason: "ExitNonZero", message, continued: true, now: at(9) },
   ],
-  RUN_CANCELLED: [{ type: "RUN_CANCELLED", outputs: { tests: "failed" }, message, completionTime, now: at(9) }],
-  RUN_MISSING: [{ type: "RUN_MISSING", now: at(9) }],
+  CHILD_CANCELLED: [{ type: "CHILD_CANCELLED", outputs: { tests: "failed" }, message, completionTime, now: at(9) }],
+  CHILD_MISSING: [{ type: "CHILD_MISSING", now: at(9) }],
   NAME_TAKEN: [{ type: "NAME_TAKEN", runName: "ci-build-test-5e6f7a8b", message, now: at(2) }],
-  RUN_REFUSED: [{ type: "RUN_REFUSED", message, now: at(2) }],
+  CHILD_REFUSED: [{ type: "CHILD_REFUSED", message, now: at(2) }],
   REPLACE: [{ type: "REPLACE", runName: "ci-build-test-9c0d1e2f", message, now: at(4) }],
   CANCEL: [{ type: "CANCEL" }],
 };

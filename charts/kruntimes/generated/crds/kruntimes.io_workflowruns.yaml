@@ -580,6 +580,25 @@ spec:
                         description: A sentence for people.
                         type: string
                         maxLength: 4096
+                      causes:
+                        description: What a refusal is about, for programs.
+                        type: array
+                        maxItems: 8
+                        x-kubernetes-list-type: atomic
+                        items:
+                          type: object
+                          required:
+                            - reason
+                            - message
+                          properties:
+                            reason:
+                              description: "`Gate` or `GateOutput`."
+                              type: string
+                              maxLength: 63
+                            message:
+                              description: Its name.
+                              type: string
+                              maxLength: 256
                 snapshotRef:
                   description: Frozen copy of the templates used.
                   type: object

@@ -12,7 +12,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [kruntimes.io]
-    resources: [runs, runtimes, persistentworkspaces, workflows, actions, workflowruns, workflowactions]
+    resources: [{{ include "kruntimes.resources" . }}]
     verbs: [get, list, watch]
   - apiGroups: [logs.kruntimes.io]
     resources: [runs/log]
@@ -28,7 +28,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [kruntimes.io]
-    resources: [runs, runtimes, persistentworkspaces, workflows, actions, workflowruns, workflowactions]
+    resources: [{{ include "kruntimes.resources" . }}]
     verbs: [create, update, patch, delete, deletecollection]
   # To call functions.
   - apiGroups: [kruntimes.io]

@@ -41,14 +41,20 @@ webhooks:
 {{- end }}
 {{- $changed := dict "name" "spec-changed" "expression" "request.operation == 'CREATE' || object.spec != oldObject.spec" }}
 {{- $inWorkspace := "request.resource.resource == 'runs' && has(object.spec.workspace)" }}
+{{- /* The controller judges these again, so they may pass while the webhook is away. */}}
+{{- $judgedAgain := list "workflows" "actions" "workflowruns" "workflowactions" }}
+{{- $others := include "kruntimes.resources" . | splitList ", " }}
+{{- range $judgedAgain }}{{ $others = without $others . }}{{ end }}
 {{- $webhooks := list
   (dict "name" "run-in-workspace.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "runs")
     "matchConditions" (list (dict "name" "in-a-workspace" "expression" $inWorkspace)))
   (dict "name" "objects.kruntimes.io" "failurePolicy" .Values.webhook.failurePolicy "operations" (list "CREATE" "UPDATE")
-    "resources" (list "runs" "runtimes" "persistentworkspaces")
+    "resources" $others
     "matchConditions" (list $changed (dict "name" "not-asked-already" "expression" (printf "request.operation == 'UPDATE' || !(%s)" $inWorkspace))))
+  (dict "name" "schedules.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows")
+    "matchConditions" (list $changed (dict "name" "has-triggers" "expression" "'on' in object.spec || 'true' in object.spec")))
   (dict "name" "workflows.kruntimes.io" "failurePolicy" "Ignore" "operations" (list "CREATE" "UPDATE")
-    "resources" (list "workflows" "actions" "workflowruns" "workflowactions") "matchConditions" (list $changed)) }}
+    "resources" $judgedAgain "matchConditions" (list $changed)) }}
 {{- range $webhooks }}
   - name: {{ .name }}
     admissionReviewVersions: [v1]

@@ -50,6 +50,12 @@ export class WireReader {
     return this.#exact((high | 0) * two32 + low);
   }
 
+  /** All 64 bits, without a sign. */
+  bigint(): bigint {
+    const { low, high } = this.#varint();
+    return (BigInt(high) << 32n) | BigInt(low);
+  }
+
   /** A part of the buffer itself, not a copy. */
   bytes(): Buffer {
     const size = this.uint64();

@@ -19,8 +19,8 @@ import {
   StillRunningError,
 } from "#runtime/executor-client.ts";
 import { retainedBytes } from "#runtime/proto/limits.ts";
-import { SimulatedExecution } from "#runtime/simulated-execution.ts";
-import type { SimulatedProgram } from "#runtime/simulated-program.ts";
+import { SimulatedExecution } from "#runtime/testing/simulated-execution.ts";
+import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 
 export type ExecutorMethod = "health" | "execute" | "watch" | "list" | "cancel" | "acknowledge" | "forget" | "input";
 

@@ -1,5 +1,5 @@
 import type { ReferenceKind } from "#api/pod-layout.ts";
-import type { References } from "./port.ts";
+import type { References } from "#runtime/references/port.ts";
 
 /** {@link References} as data, for the simulation and for tests. */
 export class MemoryReferences implements References {

@@ -1,4 +1,4 @@
-import { MemoryFiles } from "#files/memory-files.ts";
+import { MemoryFiles } from "#files/testing/memory-files.ts";
 import type { Random } from "#kube/ports.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import type { Store, StoreOwner } from "#stores/port.ts";

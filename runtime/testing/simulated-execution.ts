@@ -12,7 +12,7 @@ import {
   type KillCause,
 } from "#runtime/executor-client.ts";
 import { outputChunkBytes } from "#runtime/proto/limits.ts";
-import { type SimulatedProgram, type SimulatedStep, stepsOf } from "#runtime/simulated-program.ts";
+import { type SimulatedProgram, type SimulatedStep, stepsOf } from "#runtime/testing/simulated-program.ts";
 
 export interface SimulatedWorld {
   readonly clock: Clock;

@@ -18,7 +18,7 @@ export async function startTestExecutor(
   options: { readonly command?: readonly string[]; readonly retainedBytes?: number } = {},
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<TestExecutor> {
-  const main = new URL("main.ts", import.meta.url).href;
+  const main = new URL("../executor/main.ts", import.meta.url).href;
   const whole = JSON.stringify({ interpreter: "bash", ...options, socketPath });
   const code = `import { runExecutor } from "${main}"; await runExecutor(${whole});`;
   const child = spawn(process.execPath, [...executorNodeArguments, "--input-type=module", "--eval", code], {

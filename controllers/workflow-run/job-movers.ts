@@ -1,0 +1,57 @@
+import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { isActive } from "#machines/derive.ts";
+import { type JobEffect, type JobEvent, jobMachine, jobStatus, restoreJob } from "#machines/job.ts";
+import {
+  type JobWorkflowEffect,
+  jobWorkflowMachine,
+  jobWorkflowStatus,
+  restoreJobWorkflow,
+} from "#machines/job-workflow.ts";
+import { settle } from "#machines/lib/settle.ts";
+import type { JobPlan } from "#workflows/plan.ts";
+import { advanceSteps } from "./advance-steps.ts";
+import type { JobContext } from "./job-context.ts";
+import { observeCall } from "./observe-call.ts";
+import { observeJob } from "./observe-job.ts";
+import type { Standing } from "./observe-needs.ts";
+import type { PlacedEffect } from "./steps/chain.ts";
+
+export type MoverEffect = JobEffect | JobWorkflowEffect | PlacedEffect;
+
+/** @returns the job after this pass; the same object when it has not moved */
+type JobMover = (
+  context: JobContext,
+  old: JobStatus,
+  standing: Standing,
+  add: (effect: MoverEffect) => void,
+) => JobStatus;
+
+/** How a job moves, by its kind: its chart and its observer. */
+export const jobMovers: Readonly<Record<JobPlan["work"]["kind"], JobMover>> = {
+  steps(context, old, standing, add) {
+    const settled = settle({
+      machine: jobMachine,
+      snapshot: restoreJob(old),
+      observe: (snapshot): JobEvent | undefined => {
+        const status = jobStatus(snapshot);
+        if (isActive(status)) {
+          const { steps, artifacts, effects } = advanceSteps(context, status, standing.stored, standing.budget);
+          effects.forEach(add);
+          if (steps !== undefined) return { type: "STEPS", steps, artifacts };
+        }
+        return observeJob(context, status, standing);
+      },
+    });
+    settled.effects.forEach(add);
+    return settled.changed ? jobStatus(settled.snapshot) : old;
+  },
+  workflow(context, old, standing, add) {
+    const settled = settle({
+      machine: jobWorkflowMachine,
+      snapshot: restoreJobWorkflow(old),
+      observe: (snapshot) => observeCall(context, jobWorkflowStatus(snapshot), standing),
+    });
+    settled.effects.forEach(add);
+    return settled.changed ? jobWorkflowStatus(settled.snapshot) : old;
+  },
+};

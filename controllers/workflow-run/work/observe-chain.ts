@@ -1,0 +1,54 @@
+/** What the steps of a chain amount to, be it a job or an Action (machines/work/chain.ts). */
+import type { StepStatus } from "#api/kinds/workflow-run.ts";
+import { isActive, sumOfSteps } from "#machines/derive.ts";
+import { causeOf } from "#machines/job-status.ts";
+import type { ChainEvent } from "#machines/work/chain.ts";
+import type { Why } from "#machines/work/turn.ts";
+import type { Template } from "#workflows/expressions/compile.ts";
+import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
+import { type Budget, noRoom } from "../budget.ts";
+import type { Course } from "../cleanup.ts";
+import { outerValues, type StepPlace } from "../steps/place.ts";
+
+/** What the end of a chain looks at. */
+export interface ChainEnd {
+  /** Where its steps stand. */
+  readonly place: StepPlace;
+  /** As they are declared. */
+  readonly outputs: ReadonlyMap<string, Template>;
+  /** Whether its failure counts. */
+  readonly continued: () => { readonly continued?: boolean };
+  readonly budget: Budget;
+  readonly now: number;
+}
+
+/** What an end without success records: outputs as far as they have a value and there is room for them. */
+export function leftBehind({ place, outputs: declared, continued, budget, now }: ChainEnd) {
+  const values = outerValues(place);
+  const outputs = values.ok ? knownOutputs(declared, values.values) : {};
+  return { ...(Object.keys(outputs).length > 0 && budget.takeOutputs(outputs) && { outputs }), ...continued(), now };
+}
+
+/** The end of a chain whose steps have all ended. @param instead of a failure: another attempt */
+export function observeSum<Other = never>(
+  steps: readonly StepStatus[],
+  end: ChainEnd,
+  instead?: (why: Omit<Why, "now">) => Other | undefined,
+): ChainEvent | Other | undefined {
+  const sum = sumOfSteps(steps);
+  if (sum === "Open") return undefined;
+  if (sum === "Failed") return instead?.(causeOf(steps)) ?? { type: "STEP_FAILED", ...leftBehind(end) };
+  const { now } = end;
+  const values = outerValues(end.place);
+  const result = values.ok
+    ? evaluateOutputs(end.outputs, values.values)
+    : { ...values, reason: "ExpressionFailed" as const };
+  if (result.ok && end.budget.takeOutputs(result.outputs))
+    return { type: "STEPS_SUCCEEDED", outputs: result.outputs, now };
+  const { reason, message } = result.ok ? noRoom : result;
+  return instead?.({ reason, message }) ?? { type: "OUTPUTS_FAILED", reason, message, ...end.continued(), now };
+}
+
+/** Whether a chain that has to end is through. A step that cleans up waits for its turn: for a Runtime, or for the run to be resumed. */
+export const hasStopped = (steps: readonly StepStatus[], course: Course): boolean =>
+  !steps.some((step) => isActive(step) || (course === "cleans up" && step.phase === "Waiting"));

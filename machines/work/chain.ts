@@ -1,0 +1,77 @@
+/** Work that is a chain of steps, whose phase follows from theirs: a job, a step that uses an Action. */
+import type { StepStatus } from "#api/kinds/workflow-run.ts";
+import { isActive, mustStartAnother, sumOfSteps } from "../derive.ts";
+import { causeOf, type OutputsFailedReason, outputsFailedReasons, skipWaiting } from "../job-status.ts";
+import { write } from "../lib/write.ts";
+import { cannotStartReasons } from "../step-status.ts";
+import type { Move, Why } from "./turn.ts";
+
+/** `outputs` are its own, as far as they have a value; `continued`: by its `continue-on-error` a failure does not count. */
+type End = { outputs?: Record<string, string>; continued?: boolean; now: number };
+
+export type ChainEvent =
+  /** Derived: every step ended well (see derive.ts). */
+  | ({ type: "STEPS_SUCCEEDED" } & End)
+  /** Derived: every step ended, not all of them well. */
+  | ({ type: "STEP_FAILED" } & End)
+  /** Every step ended well, but an output has no value or does not fit. */
+  | ({ type: "OUTPUTS_FAILED"; reason: OutputsFailedReason; message: string } & End)
+  /** The files of the job are gone although a step has used them. */
+  | ({ type: "WORKSPACE_LOST"; message: string } & End)
+  /** It is stopping, and no step is at work or is to clean up any more. */
+  | ({ type: "STEPS_ENDED" } & End);
+
+type WithSteps = { readonly steps?: StepStatus[] };
+type Of = { readonly context: { readonly status: WithSteps } };
+
+export const chainGuards = {
+  everyStepSucceeded: ({ context }: Of) => sumOfSteps(context.status.steps ?? []) === "Succeeded",
+  aStepFailed: ({ context }: Of) => sumOfSteps(context.status.steps ?? []) === "Failed",
+  aStepIsActive: ({ context }: Of) => (context.status.steps ?? []).some(isActive),
+  noStepIsActive: ({ context }: Of) => !(context.status.steps ?? []).some(isActive),
+  /** Another step must still start, and none is at work that could be the last to need the files. */
+  mustStartAnother: ({ context }: Of) => mustStartAnother(context.status.steps ?? []),
+};
+
+/** The transitions by which Running ends with its steps. */
+export function followsSteps<Fields extends WithSteps>({
+  succeed,
+  fail,
+}: {
+  readonly succeed: Move<Fields, End>;
+  readonly fail: Move<Fields, Why>;
+}) {
+  const failByStep: Move<Fields, End> = (fields, end) => fail(fields, { ...causeOf(fields.steps ?? []), ...end });
+  const giveUp: Move<Fields, Why<"WorkspaceLost">> = (fields, why) =>
+    fail({ ...fields, steps: skipWaiting(fields.steps ?? [], why) }, why);
+  return {
+    STEPS_SUCCEEDED: {
+      guard: "everyStepSucceeded",
+      target: "Succeeded",
+      actions: write(succeed),
+      description: "Every step ended well; its outputs are recorded.",
+      meta: { writer: "controller" },
+    },
+    STEP_FAILED: {
+      guard: "aStepFailed",
+      target: "Failed",
+      actions: write(failByStep),
+      description: "Every step ended, not all of them well.",
+      meta: { writer: "controller", reason: ["StepFailed", "WorkspaceLost", ...cannotStartReasons] },
+    },
+    OUTPUTS_FAILED: {
+      guard: "everyStepSucceeded",
+      target: "Failed",
+      actions: write(fail),
+      description: "Every step ended well, but an output has no value or does not fit.",
+      meta: { writer: "controller", reason: outputsFailedReasons },
+    },
+    WORKSPACE_LOST: {
+      guard: "mustStartAnother",
+      target: "Failed",
+      actions: write(giveUp, { reason: "WorkspaceLost" }),
+      description: "The files of the job are gone and another step would need them. A step at work may finish first.",
+      meta: { writer: "controller", reason: "WorkspaceLost" },
+    },
+  } as const;
+}

@@ -1,0 +1,98 @@
+/** Work that is a child which runs elsewhere, created once and followed to its end: the Run of a step, the WorkflowRun of a job. */
+import type { Reason } from "#api/reasons.ts";
+import { write } from "../lib/write.ts";
+import { hasNamesLeft } from "../step-status.ts";
+import type { Move, Why } from "./turn.ts";
+
+/** Why the child is not there. `Name` has the next one to try. */
+export type AbsenceEvent<Name> =
+  /** There is no such object: a live read has confirmed it. */
+  | { type: "CHILD_MISSING"; now: number }
+  /** An object of another owner has that name. */
+  | ({ type: "NAME_TAKEN"; message: string; now: number } & Name)
+  /** The API server will not have it. */
+  | { type: "CHILD_REFUSED"; message: string; now: number };
+
+type Of = { readonly context: { readonly status: { readonly startTime?: string; readonly collision?: number } } };
+
+export const childGuards = {
+  /** The child was recorded as existing, so its absence means that somebody deleted it. */
+  wasSeen: ({ context }: Of) => context.status.startTime !== undefined,
+  /** Not every name has been tried. */
+  hasNamesLeft: ({ context }: Of) => hasNamesLeft(context.status),
+};
+
+interface Child<Fields, Name, Create> {
+  /** Kind and name of the child, for people. */
+  readonly nameOf: (fields: Fields) => string;
+  /** The effect that creates the child which the status names. */
+  readonly create: Create;
+  readonly rename: Move<Fields, Name>;
+  readonly succeed: Move<Fields, { now: number }>;
+  readonly fail: Move<Fields, Why>;
+  readonly failReasons: readonly Reason[];
+}
+
+/** The transitions of Running. */
+export function followsChild<Fields extends object, Name extends object, const Create extends string>(
+  child: Child<Fields, Name, Create>,
+) {
+  const { create, fail } = child;
+  const failDeleted: Move<Fields, { now: number }> = (fields, { now }) =>
+    fail(fields, { reason: "ChildDeleted", message: `${child.nameOf(fields)} was deleted before it ended`, now });
+  return {
+    CHILD_SUCCEEDED: {
+      target: "Succeeded",
+      actions: write(child.succeed),
+      description: "The child succeeded; its outputs are taken over.",
+      meta: { writer: "controller" },
+    },
+    CHILD_FAILED: {
+      target: "Failed",
+      actions: write(fail),
+      description: "The child failed or ran out of time, or its results do not fit.",
+      meta: { writer: "controller", reason: child.failReasons },
+    },
+    CHILD_MISSING: [
+      {
+        guard: "wasSeen",
+        target: "Failed",
+        actions: write(failDeleted),
+        description: "The child existed and is gone: somebody deleted it before it ended.",
+        meta: { writer: "controller", reason: "ChildDeleted" },
+      },
+      {
+        actions: create,
+        description: "The child was ordered and never created (a crash came between): created now.",
+        meta: { writer: "controller" },
+      },
+    ],
+    NAME_TAKEN: [
+      {
+        guard: "wasSeen",
+        target: "Failed",
+        actions: write(fail, { reason: "ChildDeleted" }),
+        description: "The child existed, and somebody else's has its name now: it was deleted before it ended.",
+        meta: { writer: "controller", reason: "ChildDeleted" },
+      },
+      {
+        guard: "hasNamesLeft",
+        actions: [write(child.rename), create],
+        description: "The name belongs to somebody else's object: the next name is tried.",
+        meta: { writer: "controller" },
+      },
+      {
+        target: "Failed",
+        actions: write(fail, { reason: "NameCollision" }),
+        description: "Every name belongs to somebody else.",
+        meta: { writer: "controller", reason: "NameCollision" },
+      },
+    ],
+    CHILD_REFUSED: {
+      target: "Failed",
+      actions: write(fail, { reason: "ChildRefused" }),
+      description: "The API server refused the child.",
+      meta: { writer: "controller", reason: "ChildRefused" },
+    },
+  } as const;
+}
