@@ -12,7 +12,23 @@ const common = {
   expect: { poll: { timeout: 60_000, interval: 20 } },
 };
 
-/** Each project is one layer of tests; `npm test -- --project NAME` runs one of them. */
+/** Tests that lie beside their code and go deep: hundreds of processes or cases, real repositories, the largest sizes. */
+const deep = [
+  "controllers/workflow-run/{size,actions/storms,actions/retry-scenarios}",
+  "extension-api/{logs/follow,logs/leak,pod-logs/shared-stream}",
+  "files/{files,removal}",
+  "runtime/{executor/processes,executor/main,source/system-git,source/git-https,agent/functions/programs}",
+  "scripts/{bundle,generate,statecharts-diff}",
+  "stores/s3/store",
+  "workflows/script/{shell,shell-differential}",
+].map((name) => `${name}.test.ts`);
+
+/** One way through each door, with real processes. */
+const doors = ["test/integration/{data-sharing,library,krt-session,gateway,console}.test.ts"];
+
+const globalSetup = ["test/setup/programs.ts"];
+
+/** Each project is one layer of tests. `npm test` is the first two; `npx vitest run FILE` finds a file in any of them. */
 export default defineConfig({
   test: {
     // The default leaves one core free, which is half of a small machine.
@@ -25,8 +41,11 @@ export default defineConfig({
           include: [
             "{api,machines,kube,agent-link,files,stores,workflows,controllers,runtime,webhook,extension-api,gateway,apiserver,client,console,local,cli,scripts}/**/*.test.ts",
           ],
+          exclude: deep,
         },
       },
+      { test: { ...common, name: "doors", include: doors, globalSetup } },
+      { test: { ...common, name: "deep", include: deep } },
       { test: { ...common, name: "model", include: ["test/model/**/*.test.ts"] } },
       { test: { ...common, name: "fuzz", include: ["test/fuzz/**/*.test.ts"] } },
       {
@@ -34,7 +53,8 @@ export default defineConfig({
           ...common,
           name: "integration",
           include: ["test/integration/**/*.test.ts"],
-          globalSetup: ["test/setup/programs.ts"],
+          exclude: doors,
+          globalSetup,
         },
       },
       { test: { ...common, name: "simulation", include: ["test/simulation/**/*.test.ts"] } },

@@ -5,6 +5,7 @@ export default defineConfig({
   test: {
     name: "local",
     include: ["test/local/**/*.test.ts"],
+    maxWorkers: 2,
     testTimeout: 420_000,
     hookTimeout: 60_000,
   },

@@ -36,8 +36,6 @@ export const annotations = {
   creator: "workflows.kruntimes.io/creator",
   /** On a WorkflowRun: who created the action that was applied last, in full. */
   actor: "workflows.kruntimes.io/actor",
-  /** On the Run of a step: the variables that the step sets itself, with commas. They win over KRUNTIME_ENV. */
-  stepEnv: "workflows.kruntimes.io/step-env",
   /** On a Runtime Pod: its logical capacity as JSON, e.g. `{"runs":2}`. */
   capacity: "kruntimes.io/capacity",
   /** On a Runtime Pod that takes no new work: since when (RFC 3339). */
@@ -51,9 +49,6 @@ export const annotations = {
   /** Cluster autoscaler: whether a Pod may be moved by deleting it. */
   safeToEvict: "cluster-autoscaler.kubernetes.io/safe-to-evict",
 } as const;
-
-/** Value of the label `component` on the Run of a step. */
-export const stepComponent = "workflow-step";
 
 /** The Secret whose keys are `secrets.NAME`. Workflows get no other, and this one only from a Runtime that lists it. */
 export const workflowSecrets = "workflow-secrets";

@@ -17,7 +17,7 @@ export interface ObjectMeta {
   name: string;
   namespace?: string;
   generateName?: string;
-  uid?: string;
+  uid: string;
   resourceVersion?: string;
   generation?: number;
   creationTimestamp?: string;
@@ -41,6 +41,15 @@ export interface Resource<Spec, Status> extends KubeObject {
   spec: Spec;
   status?: Status;
 }
+
+/** An object before the API server has it: without a UID. */
+export type New<T extends KubeObject> = { [Key in keyof T]: Key extends "metadata" ? NewMeta : T[Key] };
+export type NewMeta = Omit<ObjectMeta, "uid"> & { uid?: string };
+
+/** The same where the API server may make the name, of `generateName`. */
+export type Unnamed<T extends KubeObject> = Omit<T, "metadata"> & {
+  metadata: Partial<ObjectMeta> & ({ name: string } | { generateName: string });
+};
 
 export interface ListMeta {
   resourceVersion?: string;

@@ -18,7 +18,7 @@ function objectWith(entry: Unsupported, value: unknown): { object: KubeObject; p
     node = segment !== "*" ? { [segment]: node } : inList ? [node] : { build: node };
     path = `${inList ? "[0]" : segment === "*" ? ".build" : `.${segment}`}${path}`;
   }
-  return { object: { metadata: { name: "a" }, ...(node as object) }, path: path.slice(1) };
+  return { object: { metadata: { uid: "uid", name: "a" }, ...(node as object) }, path: path.slice(1) };
 }
 
 test.each(unsupportedEntries.map((entry) => [`${entry.kind} ${entry.path}`, entry] as const))(
@@ -30,17 +30,17 @@ test.each(unsupportedEntries.map((entry) => [`${entry.kind} ${entry.path}`, entr
     expect(error).toMatchObject({ type: "FieldValueNotSupported", message: entry.message, advice: entry.advice });
     expect(entry.advice).toMatch(/^[A-Z].*\.$/);
     expect(newlyUnsupported(entry.kind, object, structuredClone(object))).toEqual([]);
-    expect(newlyUnsupported(entry.kind, { metadata: { name: "a" } }, object)).toContainEqual(error);
+    expect(newlyUnsupported(entry.kind, { metadata: { uid: "uid", name: "a" } }, object)).toContainEqual(error);
   },
 );
 
 test("a value that is honoured is not refused", () => {
   const run = {
-    metadata: { name: "a" },
+    metadata: { uid: "uid", name: "a" },
     spec: { runtime: "bash", termination: { mode: "Immediate" }, mode: { task: {} } },
   };
   const runtime = {
-    metadata: { name: "a" },
+    metadata: { uid: "uid", name: "a" },
     spec: { server: { type: "Injected" }, artifactStore: { driver: "Filesystem" }, secrets: [], configMaps: [] },
   };
   expect(unsupported("Run", run)).toEqual([]);
@@ -48,16 +48,16 @@ test("a value that is honoured is not refused", () => {
 });
 
 test("the path names the very job and step", () => {
-  const workflow = { metadata: { name: "a" }, spec: { jobs: { lint: {}, "build-it": { snapshot: "x" } } } };
+  const workflow = { metadata: { uid: "uid", name: "a" }, spec: { jobs: { lint: {}, "build-it": { snapshot: "x" } } } };
   expect(unsupported("Workflow", workflow)).toMatchObject([{ path: "spec.jobs.build-it.snapshot" }]);
-  const action = { metadata: { name: "a" }, spec: { steps: [{ run: "true" }, { suspend: {} }] } };
+  const action = { metadata: { uid: "uid", name: "a" }, spec: { steps: [{ run: "true" }, { suspend: {} }] } };
   expect(unsupported("Action", action).map(formatFieldError)).toEqual([
     "spec.steps[1].suspend: not supported. A gate stands in a job, not in an Action.",
   ]);
 });
 
 test("a change of a refused value is refused, though it was there before", () => {
-  const of = (description: string) => ({ metadata: { name: "a" }, spec: { description, jobs: {} } });
+  const of = (description: string) => ({ metadata: { uid: "uid", name: "a" }, spec: { description, jobs: {} } });
   expect(newlyUnsupported("Workflow", of("x"), of("y"))).toHaveLength(1);
   expect(newlyUnsupported("Workflow", of("y"), of("y"))).toEqual([]);
 });

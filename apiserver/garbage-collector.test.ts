@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { KubeObject, OwnerReference } from "#api/meta.ts";
 import { configMaps, namespaces, pods } from "#kube/builtin.ts";
 import { createMemoryStorage } from "./memory-storage.ts";
-import { type Setup, setup, type Widget, widget, widgets } from "./testing/setup.ts";
+import { type Setup, setup, widget, widgets } from "./testing/setup.ts";
 
 const ns = { namespace: "default" };
 
@@ -13,11 +13,11 @@ const owned = (owner: KubeObject, more: Partial<OwnerReference> = {}): OwnerRefe
   apiVersion: "example.com/v1",
   kind: "Widget",
   name: owner.metadata.name,
-  uid: owner.metadata.uid ?? "",
+  uid: owner.metadata.uid,
   ...more,
 });
 
-const child = (name: string, ...ownerReferences: OwnerReference[]): Widget => widget(name, {}, { ownerReferences });
+const child = (name: string, ...ownerReferences: OwnerReference[]) => widget(name, {}, { ownerReferences });
 
 async function names({ client }: Setup): Promise<string[]> {
   await settled();
@@ -197,7 +197,7 @@ test("an object may own itself and still be deleted", async () => {
 test("a namespace may own what is inside", async () => {
   const made = setup();
   const space = await made.client.of(namespaces).create({ metadata: { name: "space" } });
-  const reference = { apiVersion: "v1", kind: "Namespace", name: "space", uid: space.metadata.uid ?? "" };
+  const reference = { apiVersion: "v1", kind: "Namespace", name: "space", uid: space.metadata.uid };
   await made.client.of(widgets).create(widget("inside", {}, { namespace: "space", ownerReferences: [reference] }));
   await settled();
   expect((await made.client.of(widgets).list({ namespace: "space" })).items).toHaveLength(1);

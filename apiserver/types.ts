@@ -1,9 +1,9 @@
-import type { ObjectMeta } from "#api/meta.ts";
+import type { NewMeta } from "#api/meta.ts";
 import type { PrinterColumn, SchemaSource } from "./crd/types.ts";
 import type { FieldError } from "./field-errors.ts";
 
 /** Metadata of an object while a request is being worked on. */
-export type DraftMeta = ObjectMeta;
+export type DraftMeta = NewMeta;
 
 /** An object that a request is about to store: a private copy, free to be changed at its top and in its metadata. */
 export interface Draft {

@@ -29,7 +29,7 @@ export async function main(args: readonly string[]): Promise<void> {
       const controllers = createControllers(
         { ...deps, tally, onPass: (controller, ms) => passes.observe({ controller }, ms / 1000) },
         {
-          pool: { ...flags.pool, clusterUid: system.metadata.uid ?? "" },
+          pool: { ...flags.pool, clusterUid: system.metadata.uid },
           workflow: { workspaceTtlSeconds: flags.workspaceTtlSeconds, deprecatedFields: flags.deprecatedFields },
           actions: { ttlSeconds: flags.actionTtlSeconds },
         },

@@ -26,6 +26,7 @@ test("a Run without a workspace has its working directory and its platform files
     outputs: "/workspace/.kruntimes/runs/u1/2/outputs",
     artifacts: "/workspace/.kruntimes/runs/u1/2/artifacts",
     inputs: "/workspace/.kruntimes/runs/u1/2/inputs",
+    summary: "/workspace/.kruntimes/runs/u1/2/summary.md",
     tmp: "/workspace/.kruntimes/runs/u1/2/tmp",
     home: "/workspace/.kruntimes/runs/u1/home",
     staged: "/workspace/.kruntimes/runs/u1/staged",

@@ -37,7 +37,7 @@ test("a task is what its schema says, and every reference leads somewhere", () =
   const ajv = new Ajv2020({ strict: false, formats: { "date-time": true } });
   const schema = JSON.parse(JSON.stringify(openApi).replaceAll("#/components/schemas/", "#/$defs/"));
   const isTask = ajv.compile({ $ref: "#/$defs/Task", $defs: schema.components.schemas });
-  const task = taskOf({ metadata: { name: "a", namespace: "n" }, spec: { runtime: "bash" } });
+  const task = taskOf({ metadata: { uid: "uid", name: "a", namespace: "n" }, spec: { runtime: "bash" } });
   expect(isTask(task)).toBe(true);
   expect(isTask({ ...task, phase: "Other" })).toBe(false);
   for (const [, name = ""] of JSON.stringify(openApi).matchAll(/#\/components\/schemas\/(\w+)/g)) {

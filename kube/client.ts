@@ -1,4 +1,4 @@
-import type { KubeList, KubeObject, WatchEvent } from "#api/meta.ts";
+import type { KubeList, KubeObject, New, WatchEvent } from "#api/meta.ts";
 import { apiVersionOf } from "#kube/builtin.ts";
 import type { Client, ListOptions, ResourceClient, ResourceType } from "#kube/resource.ts";
 import { pathOf } from "#kube/resource.ts";
@@ -18,7 +18,7 @@ function resourceClient<T extends KubeObject>(transport: Transport, resource: Re
     resourceVersion: options.resourceVersion,
   });
 
-  const nameOf = (object: T): string => {
+  const nameOf = (object: New<KubeObject>): string => {
     if (!object.metadata.name) throw new Error(`${resource.kind} has no metadata.name: only create can do without`);
     return object.metadata.name;
   };

@@ -1,3 +1,4 @@
+import type { New } from "#api/meta.ts";
 import { timestamp } from "#api/time.ts";
 import { type Event, events } from "#kube/builtin.ts";
 import { type Clock, type Logger, type Random, type Recorder, sleep } from "#kube/ports.ts";
@@ -26,7 +27,7 @@ type About = Parameters<Recorder["event"]>[0];
 /** One Event object, and what is to be told about it. */
 interface Series {
   readonly key: string;
-  readonly event: Event;
+  readonly event: New<Event>;
   count: number;
   lastAt: number;
   /** The count that the API server knows; 0 before the Event was created. */
@@ -149,7 +150,7 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
     return granted;
   }
 
-  function newEvent(about: About, type: "Normal" | "Warning", reason: string, note: string, now: number): Event {
+  function newEvent(about: About, type: "Normal" | "Warning", reason: string, note: string, now: number): New<Event> {
     const namespace = about.namespace ?? "default";
     return {
       metadata: {

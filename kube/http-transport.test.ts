@@ -38,7 +38,7 @@ function connect(server: string, options: Partial<HttpTransportOptions> = {}): T
 }
 
 const map = (name: string, data: Record<string, string> = {}): ConfigMap => ({
-  metadata: { name, namespace: "ns" },
+  metadata: { uid: "uid", name, namespace: "ns" },
   data,
 });
 const path = "/api/v1/namespaces/ns/configmaps";

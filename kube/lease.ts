@@ -1,3 +1,4 @@
+import type { New } from "#api/meta.ts";
 import { timestamp } from "#api/time.ts";
 import { type Lease, leases } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
@@ -78,7 +79,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
 
   const holderOf = (lease: Lease): string => lease.spec?.holderIdentity ?? "";
 
-  function claim(from: Lease | undefined): Lease {
+  function claim(from: Lease | undefined): New<Lease> {
     const now = timestamp(clock.now());
     const old = from?.spec ?? {};
     const continues = from !== undefined && holderOf(from) === identity;

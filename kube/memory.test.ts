@@ -8,7 +8,7 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ApiRequest, isGone, TransportError } from "#kube/transport.ts";
 
 const path = "/api/v1/namespaces/ns/configmaps";
-const map = (name: string): ConfigMap => ({ metadata: { name, namespace: "ns" }, data: { k: "v" } });
+const map = (name: string): ConfigMap => ({ metadata: { uid: "uid", name, namespace: "ns" }, data: { k: "v" } });
 
 function setup(handler?: Partial<ApiHandler>) {
   const clock = new VirtualClock();
@@ -173,7 +173,7 @@ test("the client writes apiVersion and kind, deletes with preconditions, and fil
 
 test("an update without a name is refused before it is sent", () => {
   const { maps } = setup();
-  expect(() => maps.update({ metadata: { name: "" } })).toThrow("ConfigMap has no metadata.name");
+  expect(() => maps.update({ metadata: { uid: "uid", name: "" } })).toThrow("ConfigMap has no metadata.name");
 });
 
 test("listAll reads all pages, and begins again when the snapshot expired", async () => {

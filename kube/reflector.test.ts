@@ -23,7 +23,7 @@ afterEach(async () => {
 });
 
 const map = (name: string, value = "", labels: Record<string, string> = {}): ConfigMap => ({
-  metadata: { name, namespace: "ns", labels },
+  metadata: { uid: "uid", name, namespace: "ns", labels },
   data: { value },
 });
 

@@ -1,4 +1,4 @@
-import type { KubeList, KubeObject, WatchEvent } from "#api/meta.ts";
+import type { KubeList, KubeObject, New, Unnamed, WatchEvent } from "#api/meta.ts";
 import type { PatchType, Transport } from "#kube/transport.ts";
 
 /** What must be known of a kind to build its URLs. */
@@ -55,9 +55,9 @@ export interface ResourceClient<T extends KubeObject> {
   get(ref: ObjectRef, signal?: AbortSignal): Promise<T>;
   list(options?: ListOptions): Promise<KubeList<T>>;
   watch(options?: WatchOptions): Promise<AsyncIterable<WatchEvent<T>>>;
-  create(object: T, options?: CreateOptions): Promise<T>;
+  create(object: T | New<T> | Unnamed<T>, options?: CreateOptions): Promise<T>;
   /** PUT of the object; `subresource` e.g. `status`. */
-  update(object: T, subresource?: string): Promise<T>;
+  update(object: T | New<T>, subresource?: string): Promise<T>;
   /** Merge patch unless `type` says otherwise. */
   patch(ref: ObjectRef, patch: unknown, options?: { subresource?: string; type?: PatchType }): Promise<T>;
   /** Returns when the API server accepted the deletion; a missing object throws 404. */

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { New } from "#api/meta.ts";
 import { actions, persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
@@ -31,7 +32,7 @@ function arrange() {
 }
 
 const owner: WorkflowRun = {
-  metadata: { name: "w", namespace },
+  metadata: { uid: "uid", name: "w", namespace },
   spec: { jobs: { build: { "runs-on": "bash", steps: [{ name: "a", run: "true" }] } } },
 };
 
@@ -41,7 +42,7 @@ async function jobOf(client: Client, job: string) {
     .of(persistentWorkspaces)
     .create(childWorkspace({ owner: stored, job: { id: job, runsOn: "bash" }, jobAttempt: 1 }));
   const belonging = { owner: stored, job, jobAttempt: 1, runtime: "bash", step: "a" };
-  const run: Run = {
+  const run: New<Run> = {
     metadata: childMeta(`w-${job}-a`, "workflow-step", belonging),
     spec: { runtime: "bash", source: { inline: "true" }, workspace: { name: workspace.metadata.name } },
   };
@@ -58,8 +59,8 @@ test("the holder of the token may use every workspace: there is no RBAC here", a
   const { client, user } = arrange();
   const spec = { runtime: "bash", mode: "RuntimePodLocal" } as const;
   await client.of(persistentWorkspaces).create({ metadata: { name: "shared", namespace }, spec });
-  const run: Run = {
-    metadata: { name: "r", namespace },
+  const run: New<Run> = {
+    metadata: { uid: "uid", name: "r", namespace },
     spec: { runtime: "bash", source: { inline: "true" }, workspace: { name: "shared" } },
   };
   expect(await codeOf(user.of(runs).create(run))).toBe(201);
@@ -81,8 +82,8 @@ test("when the review fails the Run is refused for the moment", async () => {
   const spec = { runtime: "bash", mode: "RuntimePodLocal" } as const;
   await client.of(persistentWorkspaces).create({ metadata: { name: "shared", namespace }, spec });
   api.faults.onRequest = ({ resource }) => (resource.startsWith("subjectaccessreviews") ? { kind: "lost" } : undefined);
-  const run: Run = {
-    metadata: { name: "r", namespace },
+  const run: New<Run> = {
+    metadata: { uid: "uid", name: "r", namespace },
     spec: { runtime: "bash", source: { inline: "true" }, workspace: { name: "shared" } },
   };
   expect(await codeOf(user.of(runs).create(run))).toBe(503);

@@ -137,7 +137,7 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
   const controllers = createControllers(
     { ...deps, client: createClient(memoryTransport(ofController, clock)), recorder },
     {
-      pool: { image: platformImage, clusterUid: system.metadata.uid ?? "" },
+      pool: { image: platformImage, clusterUid: system.metadata.uid },
       workflow: { workspaceTtlSeconds: options.jobWorkspaceTtlSeconds ?? defaultJobWorkspaceTtlSeconds },
       actions: { ttlSeconds: actionTtlSeconds },
     },

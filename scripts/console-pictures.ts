@@ -2,12 +2,14 @@
  * `npm run console:pictures`: makes the pictures of docs/console.md anew, from the console as it is. They are SVG with the page itself
  * in them: text that can be searched, in the colors of whoever reads.
  */
+
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
+import type { New } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { ConsoleWorld } from "#test/console/world.ts";
 import { namespace } from "#test/integration/support/cluster.ts";
@@ -20,7 +22,7 @@ const job = (needs: readonly string[], ...steps: StepSpec[]): JobSpec => ({
   steps,
 });
 
-const release: Workflow = {
+const release: New<Workflow> = {
   metadata: { name: "release", namespace },
   spec: {
     inputs: {

@@ -237,7 +237,7 @@ test("the identity of the controller is the configured one", async () => {
 test("the proof of the controller costs two reads from the memory of the API server, that of the WorkflowRun without its status", async () => {
   const { api, client, ask } = arrange();
   const owner = await client.of(workflowRuns).create({ metadata: { name: "ci", namespace: "n" }, spec: { jobs: {} } });
-  const { uid = "" } = owner.metadata;
+  const { uid } = owner.metadata;
   const ofJob = {
     namespace: "n",
     labels: { [labels.workflowRunUID]: uid, [labels.job]: "build" },

@@ -14,7 +14,7 @@ type Jobs = Workflow["spec"]["jobs"];
 const job = (needs: string[] = []): Jobs[string] => ({ "runs-on": "bash", needs, steps });
 
 const workflow = (jobs: Jobs, more: object = {}): Workflow => ({
-  metadata: { name: "w", namespace: "n", ...more },
+  metadata: { uid: "uid", name: "w", namespace: "n", ...more },
   spec: { jobs },
 });
 
@@ -48,13 +48,19 @@ test("one from before a rule existed can lose a label and be repaired step by st
 });
 
 test("the same holds for an Action", async () => {
-  const action = (run: string): Action => ({ metadata: { name: "a" }, spec: { steps: [{ name: "s", run }] } });
+  const action = (run: string): Action => ({
+    metadata: { uid: "uid", name: "a" },
+    spec: { steps: [{ name: "s", run }] },
+  });
   expect(await update("Action", action("true"), action("echo ${{ nonsense( }}"))).toHaveLength(1);
   expect(await update("Action", action("true"), action("echo"))).toEqual([]);
 });
 
 test("what a WorkflowRun refers to is looked up once its own text is right", async () => {
-  const run = (spec: WorkflowRun["spec"]): WorkflowRun => ({ metadata: { name: "r", namespace: "n" }, spec });
+  const run = (spec: WorkflowRun["spec"]): WorkflowRun => ({
+    metadata: { uid: "uid", name: "r", namespace: "n" },
+    spec,
+  });
   const missing = { ...deps, lookups: lookups({ workflow: async () => undefined }) };
   const create = (spec: WorkflowRun["spec"]) =>
     review({ operation: "CREATE", kind: "WorkflowRun", namespace: "n", object: run(spec) }, missing);
@@ -71,7 +77,7 @@ test("what a WorkflowRun refers to is looked up once its own text is right", asy
 
 test("a change of a WorkflowRun looks nothing up: what it refers to is frozen", async () => {
   const run = (spec: object): WorkflowRun => ({
-    metadata: { name: "r", namespace: "n" },
+    metadata: { uid: "uid", name: "r", namespace: "n" },
     spec: { workflowRef: { name: "gone" }, ...spec },
   });
   expect(
@@ -86,7 +92,7 @@ test("a change of a WorkflowRun looks nothing up: what it refers to is frozen", 
 
 test("only the creation of a Run in a workspace is a matter of permission", async () => {
   const run = (change: Partial<Run> = {}): Run => ({
-    metadata: { name: "r", namespace: "n" },
+    metadata: { uid: "uid", name: "r", namespace: "n" },
     spec: { runtime: "bash", source: { inline: "true" } },
     ...change,
   });

@@ -11,7 +11,7 @@ const nothing = lookups({ runtime: async () => undefined });
 const lists = (spec: Partial<Runtime["spec"]>): Lookups =>
   lookups({
     runtime: async (namespace, name) => ({
-      metadata: { name, namespace },
+      metadata: { uid: "uid", name, namespace },
       spec: { template: { spec: { containers: [{ name: "runtime", image: "debian" }] } }, ...spec },
     }),
   });
@@ -61,7 +61,7 @@ const references: Record<string, { spec: Partial<RunSpec>; lookups: Lookups; ref
 
 test.each(Object.entries(references))("a Run may refer to what its Runtime has: %s", async (_, one) => {
   const spec = { runtime: "bash", source: { inline: "true" }, ...one.spec };
-  const object: Run = { metadata: { name: "r", namespace: "n" }, spec };
+  const object: Run = { metadata: { uid: "uid", name: "r", namespace: "n" }, spec };
   const errors = await runtimeErrors(object, "n", one.lookups);
   expect(errors.map(({ path }) => path)).toEqual(one.refused);
 });

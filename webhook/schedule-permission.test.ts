@@ -5,7 +5,7 @@ import { lookups } from "./testing/objects.ts";
 
 const jobs = { a: { "runs-on": "bash", steps: [{ run: "true" }] } };
 const workflow = (cron?: string) => ({
-  metadata: { name: "w" },
+  metadata: { uid: "uid", name: "w" },
   spec: { jobs, ...(cron && { true: { schedule: [{ cron }] } }) },
 });
 const no: Lookups["mayStart"] = async () => ({ allowed: false, why: "" });

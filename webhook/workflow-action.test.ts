@@ -3,12 +3,13 @@ import { parse } from "yaml";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { withUid } from "#kube/testing/with-uid.ts";
 import { snapshotOf } from "#workflows/snapshot.ts";
 import { review } from "./review.ts";
 import { childMeta, controller, lookups } from "./testing/objects.ts";
 
 const workflow: Workflow = {
-  metadata: { name: "ci", namespace: "n" },
+  metadata: { uid: "uid", name: "ci", namespace: "n" },
   spec: parse(`
 inputs: {version: {required: true}, count: {type: number}, level: {type: choice, options: [low, high]}}
 jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}}`),
@@ -21,7 +22,7 @@ const inline: WorkflowRun = { ...run, spec: { jobs: workflow.spec.jobs } };
 const child: WorkflowRun = { ...run, metadata: { ...childMeta("w"), uid: "w-uid" } };
 
 const action = (inputs: object, more: object = {}): WorkflowAction => ({
-  metadata: { name: "r", namespace: "n" },
+  metadata: { uid: "uid", name: "r", namespace: "n" },
   spec: { workflowRef: { name: "w", ...more }, action: "Retry", retry: { inputs: { ...inputs } } },
 });
 
@@ -31,7 +32,7 @@ async function errors(object: WorkflowAction, target: WorkflowRun | undefined, i
     controller,
     lookups: lookups({
       workflowRun: async () => target,
-      snapshot: async () => (isFrozen ? snapshotOf(run, workflow) : undefined),
+      snapshot: async () => (isFrozen ? withUid(snapshotOf(run, workflow)) : undefined),
     }),
   };
   const verdict = await review({ operation: "CREATE", kind: "WorkflowAction", namespace: "n", object }, deps);

@@ -22,16 +22,16 @@ const lookups = {
   async workflow(namespace: string, name: string): Promise<Workflow | undefined> {
     asked.push(`${namespace}/${name}`);
     const spec = workflows[name];
-    return spec && { metadata: { name }, spec };
+    return spec && { metadata: { uid: "uid", name }, spec };
   },
   async action(_: string, name: string): Promise<Action | undefined> {
-    return name === "lint" ? { metadata: { name }, spec: lint } : undefined;
+    return name === "lint" ? { metadata: { uid: "uid", name }, spec: lint } : undefined;
   },
   inSlices: async <T>(work: Work<T>): Promise<T> => finish(work),
 };
 
 const run = (spec: string, metadata: object = {}): WorkflowRun => ({
-  metadata: { name: "r", ...metadata },
+  metadata: { uid: "uid", name: "r", ...metadata },
   spec: parse(spec),
 });
 

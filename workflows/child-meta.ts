@@ -1,6 +1,6 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
-import type { ObjectMeta } from "#api/meta.ts";
+import type { NewMeta } from "#api/meta.ts";
 import { labelValue } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { controllerReference } from "#kube/builtin.ts";
@@ -21,7 +21,7 @@ export interface Belonging {
  * Metadata of a child: the WorkflowRun as its controller, so that it lives as long as that, and the labels by which it is found and
  * by which admission tells our children from objects that only look like them.
  */
-export function childMeta(name: string, component: string, child: Belonging): ObjectMeta {
+export function childMeta(name: string, component: string, child: Belonging): NewMeta {
   const { owner, job, jobAttempt, runtime, step } = child;
   const { name: ownerName, namespace } = owner.metadata;
   const reference = controllerReference(workflowRuns, owner);
@@ -51,7 +51,7 @@ export function childMeta(name: string, component: string, child: Belonging): Ob
  * Whether an object under the name of a child is that child: its controller is this very WorkflowRun. Anything else is a collision; it
  * is never adopted.
  */
-export function isChildOf(object: { readonly metadata: ObjectMeta }, owner: WorkflowRun): boolean {
+export function isChildOf(object: { readonly metadata: NewMeta }, owner: WorkflowRun): boolean {
   const controller = object.metadata.ownerReferences?.find((reference) => reference.controller === true);
   return controller !== undefined && controller.uid === owner.metadata.uid && controller.kind === workflowRuns.kind;
 }

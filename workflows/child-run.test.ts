@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { validateCreate } from "#api/validation/index.ts";
+import { withUid } from "#kube/testing/with-uid.ts";
 import { isChildOf } from "./child-meta.ts";
 import { type ChildRunInput, childRun, childRunNameOf } from "./child-run.ts";
 import { childWorkspace, childWorkspaceName } from "./child-workspace.ts";
@@ -119,12 +120,12 @@ test("a child Run belongs to its WorkflowRun, has its labels, its workspace and 
     spec: {
       runtime: "bash",
       source: { inline: "set -e; echo hi" },
-      mode: { task: {} },
+      mode: { task: { shared: { maskedSecret: "workflow-secrets" } } },
       workspace: { name: "ws", kind: "PersistentWorkspace", apiGroup: "kruntimes.io/v1alpha1" },
       artifactInputs: [artifact],
     },
   });
-  expect(validateCreate("Run", run)).toEqual([]);
+  expect(validateCreate("Run", withUid(run))).toEqual([]);
   expect(isChildOf(run, owner)).toBe(true);
 });
 
@@ -137,7 +138,7 @@ test("values are handed over in variables, so the script is the same whatever th
     { name: "KRT_EXPR_2", value: "v1" },
     { name: "KRT_EXPR_3", value: "v1" },
   ]);
-  expect(validateCreate("Run", run)).toEqual([]);
+  expect(validateCreate("Run", withUid(run))).toEqual([]);
 });
 
 test("an inline WorkflowRun has no Workflow to be labelled with", () => {
@@ -231,7 +232,7 @@ test("the workspace of a job belongs to the WorkflowRun and has no TTL", () => {
   });
   expect(workspace.metadata.labels).not.toHaveProperty("workflows.kruntimes.io/step");
   expect(isChildOf(workspace, owner)).toBe(true);
-  expect(validateCreate("PersistentWorkspace", workspace)).toEqual([]);
+  expect(validateCreate("PersistentWorkspace", withUid(workspace))).toEqual([]);
 });
 
 test("a workspace and a Run have the labels by which admission knows that they belong together", () => {
@@ -266,9 +267,9 @@ function stepWith(more: Partial<StepPlan>, input: ChildRunInput): ChildRunInput 
 }
 
 test("a step's timeout and retry are those of its Run", () => {
-  const run = built(stepWith({ timeoutMs: 90_000, retry: { attempts: 3, backoffMs: 500 } }, inputOf("x")));
+  const run = built(stepWith({ timeout: "1m30s", retry: { attempts: 3, backoffMs: 500 } }, inputOf("x")));
   expect(run.spec).toMatchObject({ timeout: "1m30s", retryPolicy: { maxAttempts: 3, backoff: "500ms" } });
-  expect(validateCreate("Run", run)).toEqual([]);
+  expect(validateCreate("Run", withUid(run))).toEqual([]);
 });
 
 test("a shell that is not the Runtime's is named in the first line", () => {
@@ -288,5 +289,5 @@ test("variables stand beside those of expressions, which take other names", () =
     "GREETING",
     expect.not.stringMatching(/^KRT_EXPR_1$/),
   ]);
-  expect(validateCreate("Run", run)).toEqual([]);
+  expect(validateCreate("Run", withUid(run))).toEqual([]);
 });

@@ -1,7 +1,8 @@
 import { formatDuration } from "#api/duration.ts";
 import type { Run, RunArtifactInput } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { annotations, apiVersion, stepComponent } from "#api/labels.ts";
+import { apiVersion, workflowSecrets } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
 import { childRunName } from "#api/names.ts";
 import { runs } from "#api/resources.ts";
 import type { CannotStartReason } from "#machines/step-status.ts";
@@ -38,7 +39,7 @@ export interface ChildRunInput {
 }
 
 export type ChildRunResult =
-  | { readonly ok: true; readonly run: Run }
+  | { readonly ok: true; readonly run: New<Run> }
   /** RuntimeNotFound means: not yet, try again when the Runtime is there. Everything else fails the step. */
   | { readonly ok: false; readonly reason: "RuntimeNotFound" | CannotStartReason; readonly message: string };
 
@@ -68,18 +69,16 @@ export function childRun(input: ChildRunInput): ChildRunResult {
     step.work.kind === "run" && step.work.directory ? evaluateTemplate(step.work.directory, values) : undefined;
   if (directory?.ok === false)
     return { ok: false, reason: "ExpressionFailed", message: `working-directory: ${directory.message}` };
-  const own = [...(input.ownAbove ?? []), ...step.env.keys()].join(",");
-  const run: Run = {
+  const ownEnv = [...(input.ownAbove ?? []), ...step.env.keys()];
+  const shared = { maskedSecret: workflowSecrets, ...(ownEnv.length > 0 && { ownEnv }) };
+  const run: New<Run> = {
     apiVersion,
     kind: runs.kind,
-    metadata: {
-      ...childMeta(childRunNameOf(input), stepComponent, { owner, job, jobAttempt, runtime, step: name }),
-      ...(own !== "" && { annotations: { [annotations.stepEnv]: own } }),
-    },
+    metadata: childMeta(childRunNameOf(input), "workflow-step", { owner, job, jobAttempt, runtime, step: name }),
     spec: {
       runtime,
       source: { inline: withProgram(compiled.script.source, shell, input.language) },
-      mode: { task: directory?.value ? { workingDir: directory.value } : {} },
+      mode: { task: { shared, ...(directory?.value && { workingDir: directory.value }) } },
       workspace: { name: input.workspace, kind: "PersistentWorkspace", apiGroup: apiVersion },
       ...(inputs.length === 0 ? {} : { artifactInputs: [...inputs] }),
       ...(variables.length === 0 ? {} : { env: variables }),
@@ -113,7 +112,7 @@ export function childRunNameOf(
   const { owner, job, step, parent } = input;
   return childRunName({
     workflowRun: owner.metadata.name,
-    workflowRunUID: owner.metadata.uid ?? "",
+    workflowRunUID: owner.metadata.uid,
     job,
     step: parent ?? step.name,
     ...(parent === undefined ? {} : { actionStep: step.name }),

@@ -1,5 +1,6 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiVersion } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
 import { childWorkflowRunName } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { childMeta } from "./child-meta.ts";
@@ -19,7 +20,7 @@ export interface ChildWorkflowRunInput {
 }
 
 /** The WorkflowRun of a job that uses a Workflow. Its template comes from the frozen copy of its owner, and it ends with its job. */
-export function childWorkflowRun(input: ChildWorkflowRunInput): WorkflowRun {
+export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun> {
   const { owner, job, jobAttempt, workflow, inputs } = input;
   return {
     apiVersion,
@@ -41,7 +42,7 @@ export function childWorkflowRunNameOf({
 }: Pick<ChildWorkflowRunInput, "owner" | "job" | "jobAttempt" | "collision">): string {
   return childWorkflowRunName({
     workflowRun: owner.metadata.name,
-    workflowRunUID: owner.metadata.uid ?? "",
+    workflowRunUID: owner.metadata.uid,
     job,
     jobAttempt,
     collision,

@@ -1,6 +1,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiVersion, workspaceFinalizer } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
 import { jobWorkspaceName } from "#api/names.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { childMeta } from "./child-meta.ts";
@@ -19,7 +20,7 @@ export interface ChildWorkspaceInput {
  * be bound: a write less for each job. It has no TTL: the controller sets one when the attempt has ended,
  * so that a gate, a suspension or a long queue never costs files.
  */
-export function childWorkspace(input: ChildWorkspaceInput): PersistentWorkspace {
+export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorkspace> {
   const { owner, job, jobAttempt } = input;
   const belonging = { owner, job: job.id, jobAttempt, runtime: job.runsOn };
   return {
@@ -42,7 +43,7 @@ export function childWorkspaceName({
 }: Omit<ChildWorkspaceInput, "job"> & { readonly job: { readonly id: string } }): string {
   return jobWorkspaceName({
     workflowRun: owner.metadata.name,
-    workflowRunUID: owner.metadata.uid ?? "",
+    workflowRunUID: owner.metadata.uid,
     job: job.id,
     jobAttempt,
     collision,

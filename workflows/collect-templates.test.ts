@@ -27,11 +27,11 @@ const finder = {
   async workflow(name: string): Promise<Workflow | undefined> {
     asked.push(name);
     const yaml = workflows[name] ?? (name.startsWith("many") ? workflows.leaf : undefined);
-    return yaml === undefined ? undefined : { metadata: { name }, spec: parse(yaml) };
+    return yaml === undefined ? undefined : { metadata: { uid: "uid", name }, spec: parse(yaml) };
   },
   async action(name: string): Promise<Action | undefined> {
     asked.push(name);
-    return name === "lint" ? { metadata: { name }, spec: { steps: [{ name: "s", run: "x" }] } } : undefined;
+    return name === "lint" ? { metadata: { uid: "uid", name }, spec: { steps: [{ name: "s", run: "x" }] } } : undefined;
   },
 };
 

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
+import { withUid } from "#kube/testing/with-uid.ts";
 import { readSnapshot, snapshotOf } from "./snapshot.ts";
 
 const owner: WorkflowRun = {
@@ -22,7 +23,7 @@ const reused: Workflow = { metadata: { name: "publish", uid: "w2", generation: 1
 const stored = (revision: ControllerRevision): ControllerRevision => JSON.parse(JSON.stringify(revision));
 
 test("what is frozen is read back, whatever becomes of the templates", () => {
-  const revision = stored(snapshotOf(owner, workflow, { workflows: [reused], actions: [action] }));
+  const revision = stored(withUid(snapshotOf(owner, workflow, { workflows: [reused], actions: [action] })));
   expect(readSnapshot(revision, owner)).toEqual({
     ok: true,
     snapshot: {
@@ -34,7 +35,7 @@ test("what is frozen is read back, whatever becomes of the templates", () => {
 });
 
 test("jobs of the WorkflowRun itself are not frozen: they cannot change", () => {
-  const revision = stored(snapshotOf(owner, undefined, { workflows: [], actions: [action] }));
+  const revision = stored(withUid(snapshotOf(owner, undefined, { workflows: [], actions: [action] })));
   expect(readSnapshot(revision, owner)).toMatchObject({
     ok: true,
     snapshot: { workflows: [], actions: [{ name: "lint" }] },
@@ -77,7 +78,7 @@ const strangers: Record<string, { change: (revision: ControllerRevision) => void
 };
 
 test.each(Object.entries(strangers))("a ControllerRevision %s is refused", (_, { change, want }) => {
-  const revision = stored(snapshotOf(owner, workflow));
+  const revision = stored(withUid(snapshotOf(owner, workflow)));
   change(revision);
   expect(readSnapshot(revision, owner)).toEqual({ ok: false, message: expect.stringMatching(want) });
 });

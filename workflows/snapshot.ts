@@ -2,6 +2,7 @@ import { Ajv, type ValidateFunction } from "ajv";
 import { ActionSpec, type Workflow, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
 import { labelValue, snapshotName } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { apiVersionOf, type ControllerRevision, controllerReference, controllerRevisions } from "#kube/builtin.ts";
@@ -40,8 +41,8 @@ export function snapshotOf(
   owner: WorkflowRun,
   workflow: Workflow | undefined,
   used: Collected = { workflows: [], actions: [] },
-): ControllerRevision {
-  const { name, namespace, uid = "" } = owner.metadata;
+): New<ControllerRevision> {
+  const { name, namespace, uid } = owner.metadata;
   const snapshot: Snapshot = {
     ...(workflow === undefined ? {} : { workflow: freeze(workflow) }),
     workflows: used.workflows.map(freeze),
@@ -76,7 +77,7 @@ export type SnapshotResult =
   | { readonly ok: false; readonly message: string };
 
 /** Reads a snapshot back. Its owner and its form are checked: a run must never execute what somebody else put in its place. */
-export function readSnapshot(revision: ControllerRevision, owner: WorkflowRun): SnapshotResult {
+export function readSnapshot(revision: New<ControllerRevision>, owner: WorkflowRun): SnapshotResult {
   const { name } = revision.metadata;
   if (!isChildOf(revision, owner)) {
     return { ok: false, message: `ControllerRevision "${name}" belongs to somebody else` };
@@ -95,7 +96,7 @@ export function readSnapshot(revision: ControllerRevision, owner: WorkflowRun): 
 }
 
 function freeze<Spec>(template: { metadata: Workflow["metadata"]; spec: Spec }): FrozenTemplate<Spec> {
-  const { name, uid = "", generation = 0 } = template.metadata;
+  const { name, uid, generation = 0 } = template.metadata;
   return { name, uid, generation, spec: template.spec };
 }
 

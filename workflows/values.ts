@@ -39,7 +39,7 @@ export interface RunValues {
 
 /** @param inputs from `inputValues` */
 export function runValues(run: WorkflowRun, inputs: RunValues["inputs"]): RunValues {
-  const { name, namespace = "", uid = "" } = run.metadata;
+  const { name, namespace = "", uid } = run.metadata;
   const workflow = run.spec.workflowRef?.name ?? "";
   const { phase, attempt = 1, reason = "", message = "" } = run.status ?? {};
   // Other words are about a run that is over, or about what it waits for.

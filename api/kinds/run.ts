@@ -61,6 +61,25 @@ const Mode = Type.Object(
       Type.Object(
         {
           entrypoint: Type.Optional(RelativePath("Script inside a Git source; default `script`.")),
+          shared: Type.Optional(
+            Type.Object(
+              {
+                ownEnv: Type.Optional(
+                  AtomicList(Type.String({ maxLength: 256 }), {
+                    description: "Names in `env` that win over what earlier Runs handed on.",
+                    maxItems: 512,
+                  }),
+                ),
+                maskedSecret: Type.Optional(
+                  ObjectName("A Secret whose values are masked, should the Runtime list it."),
+                ),
+              },
+              {
+                description:
+                  "Such Runs of one workspace hand each other variables and masks. What they leave running lives until the workspace has a TTL, or goes.",
+              },
+            ),
+          ),
           workingDir: Type.Optional(
             Type.String({
               description: "Where the program starts, from the directory of the Run.",

@@ -21,6 +21,7 @@ import { runFunction } from "./run-function.ts";
 import { runIsolation } from "./run-isolation.ts";
 import { runPaths } from "./run-paths.ts";
 import { runResources } from "./run-resources.ts";
+import { runSharing } from "./run-sharing.ts";
 import { runSource } from "./run-source.ts";
 import { runtimeBucket } from "./runtime-bucket.ts";
 import { runtimeCapacity } from "./runtime-capacity.ts";
@@ -43,6 +44,7 @@ const runRules: readonly Rule<Run>[] = [
   runDurations,
   runFunction,
   runIsolation,
+  runSharing,
 ];
 const runtimeRules: readonly Rule<Runtime>[] = [
   runtimeContainers,

@@ -3,7 +3,7 @@ import type { Run, RunSpec } from "../kinds/run.ts";
 import { validateCreate, validateUpdate } from "./index.ts";
 
 const run = (spec: Partial<RunSpec>): Run => ({
-  metadata: { name: "a" },
+  metadata: { uid: "uid", name: "a" },
   spec: { runtime: "bash", source: { inline: "true" }, ...spec },
 });
 
@@ -220,5 +220,5 @@ test("a Run from before a rule can still be cancelled, and cannot be made worse"
   expect(validateUpdate("Run", old, cancelled)).toEqual([]);
   const worse = { ...old, spec: { ...old.spec, isolation: "Pod" as const, workspace: { name: "w" } } };
   expect(validateUpdate("Run", old, worse).map((error) => error.path)).toEqual(["spec.isolation"]);
-  expect(validateUpdate("Run", old, { ...old, metadata: { name: "a", finalizers: [] } })).toEqual([]);
+  expect(validateUpdate("Run", old, { ...old, metadata: { uid: "uid", name: "a", finalizers: [] } })).toEqual([]);
 });

@@ -4,7 +4,7 @@ import { validateCreate, validateUpdate } from "./index.ts";
 
 const container = { name: "runtime", image: "python:3.13-slim" };
 const runtime = (spec: Partial<RuntimeSpec> = {}, name = "python"): Runtime => ({
-  metadata: { name },
+  metadata: { uid: "uid", name },
   spec: { template: { spec: { containers: [container] } }, ...spec },
 });
 const pod = (fields: object): Partial<RuntimeSpec> => ({ template: { spec: { containers: [container], ...fields } } });

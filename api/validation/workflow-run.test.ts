@@ -4,7 +4,7 @@ import { validateCreate, validateUpdate } from "./index.ts";
 
 const step = (name: string, run = "true") => ({ name, run });
 const run = (spec: Partial<WorkflowRunSpec> = {}, name = "ci"): WorkflowRun => ({
-  metadata: { name },
+  metadata: { uid: "uid", name },
   spec: { jobs: { build: { "runs-on": "bash", steps: [step("a"), step("b")] } }, ...spec },
 });
 
@@ -27,7 +27,7 @@ test("jobs never change, not even the order of their steps", () => {
 
 test("inputs never change, not even to others of the same number", () => {
   const withInputs = (inputs: Record<string, unknown>): WorkflowRun => ({
-    metadata: { name: "ci" },
+    metadata: { uid: "uid", name: "ci" },
     spec: { workflowRef: { name: "w" }, inputs },
   });
   const errors = validateUpdate("WorkflowRun", withInputs({ a: 1 }), withInputs({ b: 1 }));
@@ -37,7 +37,9 @@ test("inputs never change, not even to others of the same number", () => {
 test("its name becomes a label", () => {
   expect(validateCreate("WorkflowRun", run({}, "a".repeat(63)))).toEqual([]);
   expect(validateCreate("WorkflowRun", run({}, "a".repeat(64))).map((error) => error.path)).toEqual(["metadata.name"]);
-  expect(validateCreate("WorkflowRun", { ...run(), metadata: { name: "", generateName: "ci-" } })).toEqual([]);
+  expect(validateCreate("WorkflowRun", { ...run(), metadata: { uid: "uid", name: "", generateName: "ci-" } })).toEqual(
+    [],
+  );
 });
 
 test("its timeout is honoured, so it must be one", () => {
@@ -47,7 +49,7 @@ test("its timeout is honoured, so it must be one", () => {
 
 test("simple templates and workspaces are fine", () => {
   const steps = [step("a")];
-  const of = (spec: object) => ({ metadata: { name: "a" }, spec });
+  const of = (spec: object) => ({ metadata: { uid: "uid", name: "a" }, spec });
   expect(validateCreate("Workflow", of({ jobs: { a: { "runs-on": "bash", steps } } }))).toEqual([]);
   expect(validateCreate("Action", of({ steps }))).toEqual([]);
   expect(validateCreate("PersistentWorkspace", of({ runtime: "bash" }))).toEqual([]);
@@ -56,7 +58,7 @@ test("simple templates and workspaces are fine", () => {
 
 test("parameters of a Retry never change", () => {
   const retry = (nodeFieldSelector: string) => ({
-    metadata: { name: "r" },
+    metadata: { uid: "uid", name: "r" },
     spec: { workflowRef: { name: "ci" }, action: "Retry", retry: { nodeFieldSelector } },
   });
   const errors = validateUpdate("WorkflowAction", retry("job=a"), retry("job=b"));

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import type { New } from "#api/meta.ts";
 import {
   configMaps,
   controllerRevisions,
@@ -19,7 +20,7 @@ import { refusal, setup } from "../testing/setup.ts";
 
 const at = (name: string) => ({ name, namespace: "default" });
 const containers = [{ name: "c", image: "i" }];
-const pod = (name = "p", spec: Partial<Pod["spec"]> = {}): Pod => ({
+const pod = (name = "p", spec: Partial<Pod["spec"]> = {}): New<Pod> => ({
   metadata: at(name),
   spec: { containers, ...spec },
 });

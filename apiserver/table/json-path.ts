@@ -5,6 +5,9 @@ export type JsonPath = (value: unknown) => unknown;
 
 /** The path of a printer column. @throws Error that names the path and the place where it cannot be read */
 export function compileJsonPath(path: string): JsonPath {
+  // kubectl takes these, a CRD does not.
+  if (!/^(\..|\[)/.test(path))
+    throw new Error(`JSONPath ${JSON.stringify(path)} cannot be read from its beginning: write .name there`);
   const find = findAll(path);
   return (value) => find(value)[0];
 }

@@ -1,4 +1,4 @@
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
@@ -85,7 +85,7 @@ export function widget(
   name: string,
   spec: Widget["spec"] = {},
   metadata: Partial<KubeObject["metadata"]> = {},
-): Widget {
+): New<Widget> {
   return { metadata: { name, namespace: "default", ...metadata }, spec };
 }
 

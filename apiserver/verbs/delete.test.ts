@@ -72,7 +72,7 @@ test("the last finalizer can go in a PUT that changes other things too", async (
 
 test("preconditions protect against deleting another object or another version", async () => {
   const { api, object } = await one();
-  const { uid = "", resourceVersion = "" } = object.metadata;
+  const { uid, resourceVersion = "" } = object.metadata;
   const wrongUid = await refusal(api.delete(ref, { preconditions: { uid: "other" } }));
   expect(wrongUid.status).toMatchObject({
     code: 409,
@@ -97,7 +97,7 @@ test("a deletion carries a version of its own", async () => {
 });
 
 const pod = (spec: Partial<Pod["spec"]> = {}): Pod => ({
-  metadata: { name: "p", namespace: "default" },
+  metadata: { uid: "uid", name: "p", namespace: "default" },
   spec: { containers: [{ name: "c", image: "i" }], ...spec },
 });
 

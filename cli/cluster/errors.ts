@@ -1,6 +1,6 @@
 import { causeIn } from "#api/causes.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { ownResources } from "#api/resources.ts";
+import { ownResources, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { OperationFailedError, SessionEndedError } from "#client/sessions/errors.ts";
 import { namespaces } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
@@ -151,7 +151,7 @@ export async function nameAdvice(
     if (meant !== undefined) return `Did you mean ${meant}?`;
     if (names.length === 0) {
       const local =
-        resource === own.runtimes ? " On a cluster of this machine `krt local up --runtimes bash` makes one." : "";
+        resource === runtimes ? " On a cluster of this machine `krt local up --runtimes bash` makes one." : "";
       return `The namespace has no ${kind}; -n chooses another one.${local}`;
     }
     const shown = names.slice(0, 5).join(", ");
@@ -166,13 +166,13 @@ const namesakes: Readonly<Record<string, readonly (readonly [ResourceType<KubeOb
   {
     Run: [
       [
-        own.workflowRuns,
+        workflowRuns,
         (name) => `\`krt workflow get ${name}\` shows it, \`krt logs workflowrun/${name}\` what it printed.`,
       ],
     ],
     WorkflowRun: [
-      [own.workflows, (name) => `\`krt workflow list --workflow ${name}\` lists its runs.`],
-      [own.runs, (name) => `\`krt describe ${name}\` shows it, \`krt logs ${name}\` what it printed.`],
+      [workflows, (name) => `\`krt workflow list --workflow ${name}\` lists its runs.`],
+      [runs, (name) => `\`krt describe ${name}\` shows it, \`krt logs ${name}\` what it printed.`],
     ],
   };
 

@@ -1,5 +1,4 @@
 import type { JobSpec } from "#api/kinds/job.ts";
-import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
@@ -119,8 +118,7 @@ const stopping = (name: string, display: Display, { client, namespace }: Session
   verb: ["Stop", "Stopping"],
   end: () =>
     client.of(workflowActions).create({
-      // `name` is the server's to give; our types want it of every object that was read.
-      metadata: { generateName: `${name}-stop-`, namespace } as unknown as WorkflowAction["metadata"],
+      metadata: { generateName: `${name}-stop-`, namespace },
       spec: { workflowRef: { name }, action: "Stop", stop: { message: "Ctrl-C" } },
     }),
   asking: (begins) => display.hold(begins),

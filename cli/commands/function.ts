@@ -1,5 +1,6 @@
 import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { New } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { callFunction, deployFunction, endFunction, isFunction } from "#client/functions/functions.ts";
@@ -147,7 +148,7 @@ const runtimesByEnding: Readonly<Record<string, string>> = {
 };
 
 /** The Run of a function. @throws CliError when the file is of no language that functions are written in */
-export function functionRun(path: string, source: string, flags: DeployFlags): Run {
+export function functionRun(path: string, source: string, flags: DeployFlags): New<Run> {
   const file = path.slice(path.lastIndexOf("/") + 1);
   const [, stem = "", ending = ""] = /^(.*)\.(\w+)$/.exec(file) ?? [];
   const runtime = runtimesByEnding[ending];

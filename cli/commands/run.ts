@@ -1,5 +1,6 @@
 import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { Unnamed } from "#api/meta.ts";
 import { createRun } from "#client/runs/runs.ts";
 import { followRun } from "../cluster/follow-run.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
@@ -67,7 +68,7 @@ const noInput =
   "krt: a Run has no standard input, so what comes through it is not read. Give it with --env, or write it into the script.\n";
 
 /** The Run that the flags describe. @throws CliError when there is no program */
-export function runOf(args: readonly string[], script: string | undefined, flags: Flags): Run {
+export function runOf(args: readonly string[], script: string | undefined, flags: Flags): Unnamed<Run> {
   if (script === undefined && args.length === 0) {
     throw new CliError("there is nothing to run", { advice: "Write a command behind --, or a script with --file." });
   }
@@ -75,8 +76,7 @@ export function runOf(args: readonly string[], script: string | undefined, flags
   const { env, timeout, retries = 0, runtime, name } = flags;
   const metadata = name === undefined ? { generateName: "run-" } : { name };
   return {
-    // `name` is the server's to give; our types want it of every object that was read.
-    metadata: metadata as Run["metadata"],
+    metadata,
     spec: {
       runtime,
       ...(script === undefined ? {} : { source: { inline: script } }),

@@ -72,7 +72,6 @@ async function start(workflow: string, { set, name }: Flags, session: Session): 
   const metadata = { namespace, ...(name === undefined ? { generateName: `${workflow}-` } : { name }) };
   const created = await client.of(workflowRuns).create(
     {
-      // `name` is the server's to give; our types want it of every object that was read.
       metadata: metadata as WorkflowRun["metadata"],
       spec: { workflowRef: { name: workflow }, ...(set === undefined ? {} : { inputs }) },
     },

@@ -6,7 +6,7 @@ import { joined, manifestsOf, runtime, workflow } from "../testing/manifests.ts"
 import { typedInputs, withInputs } from "./set-inputs.ts";
 
 const release = {
-  metadata: { name: "release" },
+  metadata: { uid: "uid", name: "release" },
   spec: parse(
     "{inputs: {version: {required: true}, count: {type: number}, dry: {type: boolean, default: false}, level: {type: choice, options: [low, high]}}, jobs: {}}",
   ),
@@ -44,7 +44,7 @@ test("what does not fit is told at once", () => {
 const declared = workflow.replace("spec:", "spec:\n  inputs: {count: {type: number}, who: {}}");
 const inFile = `apiVersion: kruntimes.io/v1alpha1
 kind: WorkflowRun
-metadata: {name: ci-1}
+metadata: { uid: "uid",name: ci-1}
 spec: {workflowRef: {name: ci}, inputs: {count: 1, who: x}}
 `;
 
@@ -60,7 +60,7 @@ test("a Workflow of a file gets them, and a WorkflowRun of the file beside its o
 test("files without a Workflow have nobody to give them to", () => {
   const inline = `apiVersion: kruntimes.io/v1alpha1
 kind: WorkflowRun
-metadata: {name: one}
+metadata: { uid: "uid",name: one}
 spec: {jobs: {a: {runs-on: bash, steps: [{name: s, run: x}]}}}
 `;
   expect(saidBy(() => withInputs(planOf(manifestsOf(joined(runtime, inline))), { count: "2" }))).toEqual([

@@ -121,12 +121,7 @@ async function killPod({ metadata: { name, namespace, uid } }: Pod, client: Clie
   await client.of(pods).delete({ name, namespace }, { gracePeriodSeconds: 0, preconditions: { uid } });
 }
 
-async function crash(
-  { metadata: { name, uid = "" } }: Pod,
-  component: string,
-  container: string,
-  { machine }: Environment,
-) {
+async function crash({ metadata: { name, uid } }: Pod, component: string, container: string, { machine }: Environment) {
   if ((await machine.crash(uid, component)) > 0) return;
   throw new CliError(`container ${container} of Pod ${name} has no process now`, {
     advice: "It may just be restarted: try again.",

@@ -1,4 +1,5 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
+import type { New } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import type { Clock, Random } from "#kube/ports.ts";
@@ -62,7 +63,7 @@ async function unlessThere(create: () => Promise<unknown>): Promise<void> {
   }
 }
 
-function runtimeOf(name: Name): Runtime {
+function runtimeOf(name: Name): New<Runtime> {
   return {
     metadata: { name, namespace },
     spec: {

@@ -1,4 +1,4 @@
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { findKind } from "./kinds.ts";
 import { member } from "./members.ts";
@@ -12,7 +12,7 @@ export interface Manifest {
   readonly file: string;
   readonly resource: ResourceType<KubeObject>;
   /** With its namespace, where the kind has one. */
-  readonly object: KubeObject & { readonly [field: string]: unknown };
+  readonly object: New<KubeObject> & { readonly [field: string]: unknown };
   at(path: string, inText?: Position): Position;
   scalar(path: string): Scalar | undefined;
   /** A line of the file, from 1. */

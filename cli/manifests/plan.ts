@@ -90,7 +90,6 @@ function toExecution(manifest: Manifest): Execution {
 function startOf(manifest: Manifest): Execution {
   const { name, namespace } = manifest.object.metadata;
   const metadata = { generateName: `${name}-`, ...(namespace === undefined ? {} : { namespace }) };
-  // `name` is the server's to give; our types want it of every object that was read.
   const object = { metadata: metadata as WorkflowRun["metadata"], spec: { workflowRef: { name } } };
   return { kind: "WorkflowRun", object, manifest };
 }

@@ -1,5 +1,5 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { namespaces, persistentVolumeClaims, serviceAccounts } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
@@ -73,7 +73,7 @@ async function createOrReplace(
 }
 
 /** What a manifest says, as a merge patch. */
-function addition(object: KubeObject, there: KubeObject): object {
+function addition(object: New<KubeObject>, there: KubeObject): object {
   const { apiVersion: _, kind: __, metadata, status: ___, ...content } = object as KubeObject & { status?: unknown };
   const { labels, annotations } = metadata;
   const own = { ...(labels && { labels }), ...(annotations && { annotations }) };
@@ -84,7 +84,7 @@ function addition(object: KubeObject, there: KubeObject): object {
  * The object as its manifest has it. Finalizers, owners, and labels and annotations that the manifest does not name stay: others
  * write those. So do `spec.replicas` of a Runtime whose manifest leaves it to `kubectl scale` or an autoscaler.
  */
-function replacement(object: KubeObject, there: KubeObject): KubeObject {
+function replacement(object: New<KubeObject>, there: KubeObject): KubeObject {
   const { labels, annotations } = object.metadata;
   const metadata = {
     ...there.metadata,

@@ -22,7 +22,7 @@ const failed = aRun(
 );
 
 const event: Event = {
-  metadata: { name: "e", namespace: "default" },
+  metadata: { uid: "uid", name: "e", namespace: "default" },
   eventTime: at(4),
   type: "Normal",
   reason: "Assigned",

@@ -30,7 +30,7 @@ async function krt(argv: readonly string[], { isTerminal = true } = {}) {
   };
   const failed = { phase: "Failed", reason: "ExitNonZero", message: steering, exitCode: 1, attempt: 1 } as const;
   await make(runs, {
-    metadata: { name: "ended", namespace, annotations: { note: steering } },
+    metadata: { uid: "uid", name: "ended", namespace, annotations: { note: steering } },
     spec: {
       runtime: "bash",
       source: { repoURL: `https://git.example/${steering}` },
@@ -40,12 +40,12 @@ async function krt(argv: readonly string[], { isTerminal = true } = {}) {
     status: { ...failed, outputs: { a: steering } },
   });
   await make(runs, {
-    metadata: { name: "cut", namespace },
+    metadata: { uid: "uid", name: "cut", namespace },
     spec: { runtime: "bash", source: { inline: "true" } },
     status: { phase: "Failed", reason: "SourceFailed", message: steering },
   });
   await make(workflowRuns, {
-    metadata: { name: "flow", namespace },
+    metadata: { uid: "uid", name: "flow", namespace },
     spec: { workflowRef: { name: "ci" } },
     status: { phase: "Failed", message: steering, jobs: {} },
   });

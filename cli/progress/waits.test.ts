@@ -5,7 +5,7 @@ import { aRun, at } from "../testing/objects.ts";
 import { lacksOf, Patience, waitsOf } from "./waits.ts";
 
 const runtime = (trouble?: string): Runtime => ({
-  metadata: { name: "bash", namespace: "default" },
+  metadata: { uid: "uid", name: "bash", namespace: "default" },
   spec: { template: { spec: { containers: [] } } },
   status: {
     conditions: [
@@ -38,7 +38,7 @@ test("when the Runtime knows what is wrong with its Pods, that is told instead",
 });
 
 test("the Runtime of another namespace says nothing", () => {
-  const other = { ...runtime("broken"), metadata: { name: "bash", namespace: "other" } };
+  const other = { ...runtime("broken"), metadata: { uid: "uid", name: "bash", namespace: "other" } };
   expect(waitsOf([pending], [other], false)[0]?.text).not.toContain("broken");
 });
 
@@ -74,7 +74,7 @@ test("a WorkflowRun that goes on tells what its jobs lack, and one that has ende
   const lacking = (phase: "Running" | "Failed", status: "True" | "False"): WorkflowRun => {
     const reason = "WorkspaceCapacity";
     const condition = { type: "WorkspaceReady", status, reason, message: "no Runtime", lastTransitionTime: at(0) };
-    return { metadata: { name: "ci-1" }, spec: {}, status: { phase, conditions: [condition] } };
+    return { metadata: { uid: "uid", name: "ci-1" }, spec: {}, status: { phase, conditions: [condition] } };
   };
   expect(lacksOf(lacking("Running", "False"))).toEqual([
     { label: "ci-1", reason: "WorkspaceCapacity", text: "no Runtime" },

@@ -50,7 +50,7 @@ export class Patience {
    * @returns the Runs that have waited for long, and in how many milliseconds the next one will have
    */
   judge(runs: Iterable<Run>, now: number): { readonly long: Run[]; readonly nextMs: number | undefined } {
-    const waiting = new Map([...runs].filter(isWaiting).map((run) => [run.metadata.uid ?? "", run]));
+    const waiting = new Map([...runs].filter(isWaiting).map((run) => [run.metadata.uid, run]));
     for (const uid of this.#since.keys()) if (!waiting.has(uid)) this.#since.delete(uid);
     const long: Run[] = [];
     let nextMs: number | undefined;

@@ -51,7 +51,7 @@ export async function watchExecutions(created: Created, follow: boolean, deps: W
   const tails = new Tails();
   /** The latest version of everything awaited; an object that is deleted keeps its last one. */
   const latest = new Map<string, KubeObject>(
-    [...created.workflowRuns, ...created.runs].map((object) => [object.metadata.uid ?? "", object]),
+    [...created.workflowRuns, ...created.runs].map((object) => [object.metadata.uid, object]),
   );
   const deleted = new Set<string>();
   const seenRuns = new Map<string, Run>();
@@ -69,9 +69,9 @@ export async function watchExecutions(created: Created, follow: boolean, deps: W
     );
 
   const view = (waits: View["waits"] = []): View => ({
-    workflowRuns: created.workflowRuns.map(({ metadata }) => latest.get(metadata.uid ?? "") as WorkflowRun),
+    workflowRuns: created.workflowRuns.map(({ metadata }) => latest.get(metadata.uid) as WorkflowRun),
     used: usedRuns(),
-    runs: created.runs.map(({ metadata }) => latest.get(metadata.uid ?? "") as Run),
+    runs: created.runs.map(({ metadata }) => latest.get(metadata.uid) as Run),
     waits,
   });
 
@@ -94,7 +94,7 @@ export async function watchExecutions(created: Created, follow: boolean, deps: W
   }
 
   runInformer.onChange((old, next) => {
-    if (next !== undefined) seenRuns.set(next.metadata.uid ?? "", next);
+    if (next !== undefined) seenRuns.set(next.metadata.uid, next);
     note(old, next);
   });
   workflowRunInformer.onChange(note);
@@ -137,6 +137,6 @@ export async function watchExecutions(created: Created, follow: boolean, deps: W
 
 /** What was deleted will not change any more, however it stands. */
 function withoutDeleted(view: View, deleted: ReadonlySet<string>): Pick<View, "workflowRuns" | "runs"> {
-  const isLeft = ({ metadata }: KubeObject) => !deleted.has(metadata.uid ?? "");
+  const isLeft = ({ metadata }: KubeObject) => !deleted.has(metadata.uid);
   return { workflowRuns: view.workflowRuns.filter(isLeft), runs: view.runs.filter(isLeft) };
 }

@@ -15,7 +15,7 @@ export function failureLines(runs: readonly Run[], tails: Pick<Tails, "of">, man
     const known = Object.hasOwn(reasons, reason) ? reasons[reason as Reason] : undefined;
     return [
       `${labelOf(run, many, used)} failed: ${known === undefined ? reason : `${reason}: ${known.meaning} ${known.advice}`}`,
-      ...unquoted(tails.of(run.metadata.uid ?? ""), message),
+      ...unquoted(tails.of(run.metadata.uid), message),
     ];
   });
 }

@@ -47,7 +47,7 @@ const failures: Record<string, { run: Run; stderr: string[]; want: string[] }> =
 
 test.each(Object.entries(failures))("%s", (_, { run, stderr, want }) => {
   const view = { workflowRuns: [aWorkflowRun("ci-1", {}, "Failed")], runs: [], waits: [] };
-  const lines = summaryLines(view, [run], tails({ [run.metadata.uid ?? ""]: stderr }), options);
+  const lines = summaryLines(view, [run], tails({ [run.metadata.uid]: stderr }), options);
   expect(lines).toEqual(["✖ ci-1  Failed", "", ...want]);
 });
 

@@ -73,7 +73,7 @@ beforeEach(async () => {
 
   await inside.of(runtimes).create(bashRuntime());
   const run = await inside.of(runs).create({
-    metadata: { name: "build", namespace },
+    metadata: { uid: "uid", name: "build", namespace },
     spec: { runtime: "bash", source: { inline: "exit" } },
   });
   const location = {
@@ -97,8 +97,8 @@ beforeEach(async () => {
   async function addPod(to: Client, name: string): Promise<void> {
     const made = await to.of(pods).create(readyPod(name));
     await to.of(pods).update({ ...made, status: readyPod(name).status ?? {} }, "status");
-    await mkdir(layout.podDirectory(made.metadata.uid ?? ""), { recursive: true });
-    await agent(layout.artifactSocket(made.metadata.uid ?? ""), name);
+    await mkdir(layout.podDirectory(made.metadata.uid), { recursive: true });
+    await agent(layout.artifactSocket(made.metadata.uid), name);
   }
 });
 afterEach(async () => {
@@ -109,7 +109,7 @@ afterEach(async () => {
 });
 
 const readyPod = (name: string): Pod => ({
-  metadata: { name, namespace, labels: { "kruntimes.io/runtime": "bash" } },
+  metadata: { uid: "uid", name, namespace, labels: { "kruntimes.io/runtime": "bash" } },
   spec: { containers: [{ name: "runtime", image: "x" }] },
   status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
 });
@@ -139,7 +139,14 @@ function answer(start: number, bytes: Buffer): Buffer {
 }
 
 const failed = (code: number, message: string) => {
-  const body = JSON.stringify({ kind: "Status", apiVersion: "v1", metadata: {}, status: "Failure", code, message });
+  const body = JSON.stringify({
+    kind: "Status",
+    apiVersion: "v1",
+    metadata: { uid: "uid" },
+    status: "Failure",
+    code,
+    message,
+  });
   return `HTTP/1.1 ${code} X\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
 };
 
@@ -278,7 +285,11 @@ test("artifacts of jobs are listed with their jobs and names", () => {
     build: { phase: "Succeeded" as const, artifacts: { "dist.tgz": entry.ref, docs: entry.ref } },
     test: { phase: "Running" as const },
   };
-  const run = { metadata: { name: "flow", namespace }, spec: {}, status: { phase: "Running" as const, jobs } };
+  const run = {
+    metadata: { uid: "uid", name: "flow", namespace },
+    spec: {},
+    status: { phase: "Running" as const, jobs },
+  };
   const holder = { kind: "WorkflowRun", namespace, name: "flow" };
   expect(artifacts.ofWorkflowRun(run)).toEqual([
     { job: "build", name: "dist.tgz", ref: entry.ref, holder },

@@ -1,4 +1,4 @@
-import type { ObjectMeta } from "#api/meta.ts";
+import type { KubeObject, Unnamed } from "#api/meta.ts";
 
 export interface CreateOptions {
   /** Name of the object; by default the server makes one up. */
@@ -10,8 +10,10 @@ export interface CreateOptions {
 }
 
 /** Metadata of what is created. @param prefix of the name that the server makes up */
-export function metadataOf(prefix: string, { name, labels, annotations }: CreateOptions): ObjectMeta {
+export function metadataOf(
+  prefix: string,
+  { name, labels, annotations }: CreateOptions,
+): Unnamed<KubeObject>["metadata"] {
   const named = name === undefined ? { generateName: prefix } : { name };
-  // `name` is the server's to give; our types want it of every object that was read.
-  return { ...named, ...(labels && { labels }), ...(annotations && { annotations }) } as ObjectMeta;
+  return { ...named, ...(labels && { labels }), ...(annotations && { annotations }) };
 }

@@ -1,6 +1,8 @@
 /** What front ends do with functions. */
+
 import { callIdHeader, callPath } from "#api/gateway-api.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { New } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import type { Gateway } from "#client/gateway/gateway.ts";
@@ -85,7 +87,7 @@ export const isFunction = ({ spec }: Run): boolean => spec.mode?.function !== un
  * @returns the Run: it is Ready, or has ended because its handler cannot be loaded
  * @throws StatusError 409 when a Run of that name is no function
  */
-export async function deployFunction(run: Run, place: Place, signal?: AbortSignal): Promise<Run> {
+export async function deployFunction(run: New<Run>, place: Place, signal?: AbortSignal): Promise<Run> {
   const { name } = run.metadata;
   const before = await orNothing(place.client.of(runs).get({ name, namespace: place.namespace }));
   if (before !== undefined) {

@@ -20,7 +20,7 @@ afterEach(() => plane.stop());
 
 const place = () => ({ client: plane.client, namespace });
 const run = (runtime: string): Run => ({
-  metadata: { name: "a", namespace: "elsewhere" },
+  metadata: { uid: "uid", name: "a", namespace: "elsewhere" },
   spec: { runtime, source: { inline: "true" } },
 });
 
@@ -40,7 +40,7 @@ test("a Run is asked to end once, with the reason; one that has ended is left as
   await createRun(run("bash"), place());
   const asked = await cancelRun("a", "enough", place());
   expect(asked.spec.termination).toEqual({ mode: "Immediate", message: "enough" });
-  await createRun({ ...run("bash"), metadata: { name: "b", namespace } }, place());
+  await createRun({ ...run("bash"), metadata: { uid: "uid", name: "b", namespace } }, place());
   const b = await plane.client.of(runs).get({ name: "b", namespace });
   const completionTime = new Date(plane.clock.now()).toISOString();
   await plane.client.of(runs).update({ ...b, status: { phase: "Failed", completionTime } }, "status");

@@ -1,5 +1,7 @@
 /** What front ends do with Runs. */
+
 import type { Run } from "#api/kinds/run.ts";
+import type { Unnamed } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import type { Place } from "#client/place.ts";
@@ -23,7 +25,7 @@ export async function requireRuntime(name: string, { client, namespace }: Pick<P
  *
  * @throws StatusError 404 about the Runtime when there is none of that name: the Run would only wait for it
  */
-export async function createRun(run: Run, place: Pick<Place, "client" | "namespace">): Promise<Run> {
+export async function createRun(run: Unnamed<Run>, place: Pick<Place, "client" | "namespace">): Promise<Run> {
   await requireRuntime(run.spec.runtime, place);
   const { client, namespace } = place;
   const metadata = { ...run.metadata, namespace };

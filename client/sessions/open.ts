@@ -1,5 +1,6 @@
 import { formatDuration } from "#api/duration.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
+import type { Unnamed } from "#api/meta.ts";
 import { type CreateOptions, metadataOf } from "#client/cluster/create-options.ts";
 import { createHandle } from "#client/cluster/handle.ts";
 import type { Place } from "#client/place.ts";
@@ -26,7 +27,7 @@ export interface OpenSessionOptions extends CreateOptions {
 }
 
 /** The Run of a session. */
-export function sessionRun(options: OpenSessionOptions): Run {
+export function sessionRun(options: OpenSessionOptions): Unnamed<Run> {
   const { runtime, env, timeoutMs, spec, parallelism, idleTimeoutSeconds, leaseTimeoutSeconds } = options;
   const session = {
     ...(parallelism !== undefined && { parallelism }),

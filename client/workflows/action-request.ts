@@ -1,9 +1,10 @@
 /** How front ends ask for something of a WorkflowRun and hear what became of it; with the identity of whoever asks. */
+
 import type { Cause } from "#api/causes.ts";
 import type { WorkflowAction, WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
-import type { ObjectMeta } from "#api/meta.ts";
+import type { Unnamed } from "#api/meta.ts";
 import { labelValue } from "#api/names.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import type { Clock, Random } from "#kube/ports.ts";
@@ -132,7 +133,7 @@ function actionFor(
   { namespace, name, action, parameters }: ActionRequest,
   uid: string | undefined,
   creator: string | undefined,
-): WorkflowAction {
+): Unnamed<WorkflowAction> {
   const metadata = {
     namespace,
     generateName: `${name}-${action.toLowerCase()}-`,
@@ -143,8 +144,7 @@ function actionFor(
     ...(creator !== undefined && { annotations: { [annotations.creator]: creator } }),
   };
   const workflowRef = { name, ...(uid !== undefined && { uid }) };
-  // The name is the server's to give.
-  return { metadata: metadata as unknown as ObjectMeta, spec: { workflowRef, action, ...parameters } };
+  return { metadata, spec: { workflowRef, action, ...parameters } };
 }
 
 async function answered(

@@ -1,4 +1,5 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { Unnamed } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { artifactsOfWorkflowRun } from "#client/artifacts/artifact-refs.ts";
@@ -28,7 +29,7 @@ export const executedWorkflowRun: Executed<WorkflowRun> = {
  *
  * @throws StatusError 404 about the Workflow when there is none of that name: its run would only fail
  */
-export async function createWorkflowRun(run: WorkflowRun, { client, namespace }: Place): Promise<WorkflowRun> {
+export async function createWorkflowRun(run: Unnamed<WorkflowRun>, { client, namespace }: Place): Promise<WorkflowRun> {
   const name = run.spec.workflowRef?.name;
   if (name !== undefined) await client.of(workflows).get({ name, namespace });
   return client

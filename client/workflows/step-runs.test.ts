@@ -139,7 +139,7 @@ const cases: Record<
       runs: [
         child(aRun("stranger", undefined), "other", { job: "build", attempt: 1, step: "test" }),
         {
-          metadata: { name: "alone", labels: { [labels.job]: "build", [labels.attempt]: "1" } },
+          metadata: { uid: "uid", name: "alone", labels: { [labels.job]: "build", [labels.attempt]: "1" } },
           spec: { runtime: "bash" },
         },
       ],

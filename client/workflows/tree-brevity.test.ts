@@ -8,7 +8,7 @@ test("200 jobs fit on 30 lines: the failed one, some at work, and counts", () =>
   const instances = Array.from({ length: 200 }, (_, n) => [`test.${n}`, { phase: phaseOf(n), matrix: { n } }]);
   const jobs = { test: { phase: "Running", instances: 200 }, ...Object.fromEntries(instances) };
   const lines = renderTree(
-    { metadata: { name: "ci" }, spec: {}, status: { phase: "Running", jobs } },
+    { metadata: { uid: "uid", name: "ci" }, spec: {}, status: { phase: "Running", jobs } },
     { now: 0, height: 30 },
   );
   expect(lines.length).toBeLessThanOrEqual(30);

@@ -17,7 +17,11 @@ const artifact = (name: string, type: ArtifactRef["type"], sizeBytes: number): A
 });
 
 function render(status: WorkflowRunStatus | undefined, options: Partial<TreeOptions> = {}): string[] {
-  const run: WorkflowRun = { metadata: { name: "demo" }, spec: {}, ...(status === undefined ? {} : { status }) };
+  const run: WorkflowRun = {
+    metadata: { uid: "uid", name: "demo" },
+    spec: {},
+    ...(status === undefined ? {} : { status }),
+  };
   return renderTree(run, { now: start + 60_000, ...options });
 }
 
@@ -163,7 +167,7 @@ test("a job that uses a Workflow has the jobs of that below it, and a step the s
     [
       "demo-call-1",
       {
-        metadata: { name: "demo-call-1" },
+        metadata: { uid: "uid", name: "demo-call-1" },
         spec: {},
         status: {
           phase: "Running",
@@ -213,7 +217,7 @@ test("a run that goes on and has no place for the files of a job says what is mi
     "└─ ◌ build  Queued",
   ]);
   expect(render({ ...status, phase: "Succeeded" })).toEqual(["✔ demo  Succeeded", "└─ ◌ build  Queued"]);
-  const used = new Map([["demo-call", { metadata: { name: "demo-call" }, spec: {}, status }]]);
+  const used = new Map([["demo-call", { metadata: { uid: "uid", name: "demo-call" }, spec: {}, status }]]);
   expect(
     render({ phase: "Running", jobs: { call: { phase: "Running", workflowRunName: "demo-call" } } }, { used }),
   ).toEqual(expect.arrayContaining([expect.stringMatching(/WorkspaceCapacity: job build waits/)]));
@@ -222,7 +226,7 @@ test("a run that goes on and has no place for the files of a job says what is mi
 test("a Run of its own is drawn like a step, with its artifacts", () => {
   const lines = renderRun(
     {
-      metadata: { name: "hello" },
+      metadata: { uid: "uid", name: "hello" },
       spec: { runtime: "bash" },
       status: {
         phase: "Timeout",

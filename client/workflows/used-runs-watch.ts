@@ -13,7 +13,7 @@ export const usesWorkflows = ({ status }: WorkflowRun): boolean =>
   Object.values(status?.jobs ?? {}).some(({ workflowRunName }) => workflowRunName !== undefined);
 
 /** Selects what a WorkflowRun has made. */
-export const childrenOf = ({ metadata }: WorkflowRun): string => `${labels.workflowRunUID}=${metadata.uid ?? ""}`;
+export const childrenOf = ({ metadata }: WorkflowRun): string => `${labels.workflowRunUID}=${metadata.uid}`;
 
 /** The WorkflowRuns that jobs of a run, and theirs, are now. Who may not list WorkflowRuns sees none. */
 export async function readUsedRuns(run: WorkflowRun, place: Pick<Place, "client" | "namespace">): Promise<UsedRuns> {
@@ -48,7 +48,7 @@ export class UsedRunsWatch {
 
   /** The run as it is now: whether there is something to watch below it. */
   see(run: WorkflowRun, level = 1): void {
-    const { uid = "" } = run.metadata;
+    const { uid } = run.metadata;
     if (level >= maxLevels || !usesWorkflows(run) || this.#informers.has(uid) || this.#ending.signal.aborted) return;
     const { client, namespace, clock, random } = this.#place;
     const options = { clock, random, logger: silentLogger, namespace, labelSelector: childrenOf(run) };

@@ -3,14 +3,14 @@ import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts"
 import { shown } from "./resources.ts";
 
 const run = (jobs: NonNullable<WorkflowRunStatus["jobs"]>): WorkflowRun => ({
-  metadata: { name: "a", namespace: "b", annotations: { long: "text" } },
+  metadata: { uid: "uid", name: "a", namespace: "b", annotations: { long: "text" } },
   spec: { jobs: {} },
   status: { phase: "Running", outputs: { large: "text" }, jobs },
 });
 
 test("lists have of a run neither jobs nor outputs", () => {
   expect(shown("workflowruns", run({ one: { phase: "Running", steps: [{ name: "x", phase: "Running" }] } }))).toEqual({
-    metadata: { name: "a", namespace: "b" },
+    metadata: { uid: "uid", name: "a", namespace: "b" },
     spec: {},
     status: { phase: "Running" },
   });

@@ -1,6 +1,5 @@
 import type { FastifyInstance } from "fastify";
 import { formatFieldError } from "#api/field-error.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { compileInputs, inputValues } from "#workflows/inputs.ts";
@@ -24,7 +23,7 @@ export function addStartRoutes(app: FastifyInstance, callerOf: CallerOf): void {
     const created = await client.of(workflowRuns).create(
       {
         // The name is the server's to give.
-        metadata: { namespace, generateName: `${name}-` } as unknown as WorkflowRun["metadata"],
+        metadata: { namespace, generateName: `${name}-` },
         spec: { workflowRef: { name }, ...(given.length > 0 && { inputs: Object.fromEntries(given) }) },
       },
       { fieldValidation: "Strict" },

@@ -42,7 +42,7 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
   informers.workspaces.onChange((old, next) => {
     if (next !== undefined) controller.enqueue(keyOf(next));
     else if (old !== undefined) {
-      pace.forget(old.metadata.uid ?? "");
+      pace.forget(old.metadata.uid);
       lastUse.forget(keyOf(old));
     }
   });
@@ -102,7 +102,7 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
   async function gather(key: string): Promise<Gathered | undefined> {
     const workspace = informers.workspaces.get(key);
     if (workspace === undefined) return undefined;
-    const { namespace, uid = "" } = workspace.metadata;
+    const { namespace, uid } = workspace.metadata;
     const runtime = `${namespace}/${workspace.spec.runtime}`;
     const activeRuns = informers.runs.byIndex("workspace", key).length;
     const status: PersistentWorkspaceStatus = workspace.status ?? { phase: "Pending" };
@@ -151,7 +151,7 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
   }
 
   async function persist({ workspace }: Seen, status: PersistentWorkspaceStatus): Promise<void> {
-    const { uid = "" } = workspace.metadata;
+    const { uid } = workspace.metadata;
     if (status.activeRuns !== workspace.status?.activeRuns) pace.wrote(uid, status.activeRuns ?? 0, clock.now());
     const written = await workspaceClient.update(withStatus(workspace, status), "status");
     informers.workspaces.noteWrite(written, workspace.metadata.resourceVersion);

@@ -74,7 +74,7 @@ function observePending(
     return { type: "RELEASE", reason: "DeletionRequested", message: "deleted before it was bound", now };
   }
   const sorted = [...candidates].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-  const pick = sorted[fnv1a32(workspace.metadata.uid ?? "") % sorted.length];
+  const pick = sorted[fnv1a32(workspace.metadata.uid) % sorted.length];
   if (pick === undefined) {
     const wait = runtimeExists
       ? ({ reason: "NoReadyRuntimePods", message: `Runtime ${runtime} has no ready Pod` } as const)
@@ -85,7 +85,7 @@ function observePending(
     type: "BIND",
     runtime,
     pod: pick.metadata.name,
-    podUID: pick.metadata.uid ?? "",
+    podUID: pick.metadata.uid,
     path: workspacePath(workspace.metadata.name),
     finalizer: hasFinalizer(workspace),
     now,

@@ -71,7 +71,7 @@ test("the last word of a Pod counts that is gone when it is looked at again", as
   plane.api.faults.onWatchEvent = ({ resource }, { type }) =>
     resource !== "pods" ? undefined : type === "DELETED" ? { drop: true } : { delayMs: 1000 };
   const made = await makePod();
-  await running("run", made.metadata.uid ?? "");
+  await running("run", made.metadata.uid);
   await plane.elapse(2000);
   const status = { phase: "Failed", reason: "Evicted", message: "too many files" } as const;
   await plane.client.of(pods).update({ ...made, status }, "status");

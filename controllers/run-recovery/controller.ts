@@ -58,7 +58,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
 
   /** @param status as it is now; undefined when the Run is gone */
   function noteSighting({ metadata }: Run, status: RunStatus | undefined): void {
-    const uid = metadata.uid ?? "";
+    const uid = metadata.uid;
     if (status?.phase !== "Running") sightings.delete(uid);
     else if (sightings.get(uid)?.attempt !== status.attempt) {
       sightings.set(uid, { attempt: status.attempt, since: clock.now() });
@@ -66,7 +66,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
   }
 
   function sightingOf({ metadata, status }: Run): number | undefined {
-    const sighting = sightings.get(metadata.uid ?? "");
+    const sighting = sightings.get(metadata.uid);
     return sighting !== undefined && sighting.attempt === status?.attempt ? sighting.since : undefined;
   }
 

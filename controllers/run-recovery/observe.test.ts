@@ -21,7 +21,10 @@ function pod(change: Partial<Pod["metadata"]> = {}, status: Pod["status"] = { ph
 
 function seen(change: Partial<Omit<Seen, "run">> = {}, timeout?: string): Seen {
   return {
-    run: { metadata: { name: "r" }, spec: { runtime: "bash", ...(timeout === undefined ? {} : { timeout }) } },
+    run: {
+      metadata: { uid: "uid", name: "r" },
+      spec: { runtime: "bash", ...(timeout === undefined ? {} : { timeout }) },
+    },
     pod: pod(),
     runtimeExists: true,
     runningSince: now - 10_000,

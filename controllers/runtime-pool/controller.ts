@@ -116,11 +116,11 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
   }
 
   function withPods(set: ReplicaSet) {
-    return { set, pods: informers.pods.byIndex("owner", set.metadata.uid ?? "").map(poolPod) };
+    return { set, pods: informers.pods.byIndex("owner", set.metadata.uid).map(poolPod) };
   }
 
   function setsOf({ metadata }: Runtime): ReplicaSet[] {
-    return informers.replicaSets.byIndex("owner", metadata.uid ?? "").filter((set) => !set.metadata.deletionTimestamp);
+    return informers.replicaSets.byIndex("owner", metadata.uid).filter((set) => !set.metadata.deletionTimestamp);
   }
 
   function next(...deadlinesMs: readonly (number | undefined)[]): Outcome {

@@ -55,7 +55,7 @@ const letGo = async () =>
 test("a draining Pod stays for a Run that waits for the files of a workspace there", async () => {
   const home = await pod("home");
   await pod("other");
-  const bound = { boundPod: "home", boundPodUID: home.metadata.uid ?? "" };
+  const bound = { boundPod: "home", boundPodUID: home.metadata.uid };
   await plane.create(
     persistentWorkspaces,
     { metadata: { name: "ws", namespace }, spec: { runtime: "bash" } },
@@ -97,7 +97,7 @@ test("the number of Runs that come and go is looked at now and then, not for eac
   await plane.elapse(10_000);
   plane.api.counters.reset();
   for (let n = 0; n < 20; n++) {
-    const placed = { assignedPod: "home", assignedPodUID: home.metadata.uid ?? "", assignmentEpoch: 1 };
+    const placed = { assignedPod: "home", assignedPodUID: home.metadata.uid, assignmentEpoch: 1 };
     await plane.create(
       runs,
       { metadata: { name: `r${n}`, namespace }, spec: { runtime: "bash", source: { inline: "true" } } },

@@ -1,6 +1,7 @@
 import { hash8 } from "#api/hash.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations, labels } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
 import { replicaSetName } from "#api/names.ts";
 import { runtimes } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
@@ -75,7 +76,7 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
       [labels.templateHash]: hash,
       ...(own && { [labels.templateHash]: `${hash}-${own}`, [labels.isolation]: "Pod" }),
     };
-    const set: ReplicaSet = {
+    const set: New<ReplicaSet> = {
       metadata: {
         name: replicaSetName(runtime.metadata.name, own || hash),
         ...(runtime.metadata.namespace === undefined ? {} : { namespace: runtime.metadata.namespace }),
@@ -98,7 +99,7 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
       const taken = await orNothing(setClient.get(set.metadata));
       // Ours: the cache is behind. On its way out, as that of a Runtime that was deleted and made again: its end wakes us.
       if (taken === undefined || taken.metadata.deletionTimestamp !== undefined) return;
-      if (!controllerOf(taken).includes(runtime.metadata.uid ?? "")) throw new NameTakenError(set.metadata.name);
+      if (!controllerOf(taken).includes(runtime.metadata.uid)) throw new NameTakenError(set.metadata.name);
     }
   }
 

@@ -1,6 +1,6 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import { keyOf } from "#api/meta.ts";
 import { type ControllerDeps, controllerOf } from "#controllers/informers.ts";
 import { networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
@@ -47,7 +47,7 @@ export function createIdentityKeeper(
 function createPart<T extends KubeObject>(
   deps: ControllerDeps,
   resource: ResourceType<T>,
-  wanted: (runtime: Runtime) => T,
+  wanted: (runtime: Runtime) => New<NoInfer<T>>,
   wake: (runtime: string) => void,
 ): IdentityKeeper {
   const api = deps.client.of(resource);
@@ -66,7 +66,7 @@ function createPart<T extends KubeObject>(
       informer.noteWrite(await api.create(object));
       return undefined;
     }
-    if (!controllerOf(live).includes(runtime.metadata.uid ?? "")) return collision(object);
+    if (!controllerOf(live).includes(runtime.metadata.uid)) return collision(object);
     if (contains(live, object)) return undefined;
     if (isReplaced(live, object)) {
       const { uid, resourceVersion } = live.metadata;
@@ -79,7 +79,7 @@ function createPart<T extends KubeObject>(
     return undefined;
   }
 
-  const collision = ({ metadata: { name } }: T): Problem => ({
+  const collision = ({ metadata: { name } }: New<KubeObject>): Problem => ({
     reason: "NameCollision",
     message: `${resource.kind} ${name} does not belong to this Runtime; delete it, or give the Runtime another name`,
   });
@@ -105,7 +105,7 @@ function createPart<T extends KubeObject>(
 const isReplaced = (live: object, wanted: object): boolean =>
   "roleRef" in live && "roleRef" in wanted && !contains(live.roleRef, wanted.roleRef);
 
-function withVersion<T extends KubeObject>(object: T, { metadata: { uid, resourceVersion } }: T): object {
+function withVersion(object: New<KubeObject>, { metadata: { uid, resourceVersion } }: KubeObject): object {
   return { ...object, metadata: { ...object.metadata, uid, resourceVersion } };
 }
 

@@ -1,6 +1,7 @@
 import { callerNames, type Installation } from "#agent-link/port.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
 import { podPorts } from "#api/pod-layout.ts";
 import { runtimes } from "#api/resources.ts";
 import { controllerReference, type NetworkPolicy, type RoleBinding, type ServiceAccount } from "#kube/builtin.ts";
@@ -26,12 +27,12 @@ function metadataOf(runtime: Runtime) {
 }
 
 /** The identity of the agents of one Runtime. No Pod gets its token by itself: the template mounts it into the agent. */
-export function serviceAccountOf(runtime: Runtime): ServiceAccount {
+export function serviceAccountOf(runtime: Runtime): New<ServiceAccount> {
   return { metadata: metadataOf(runtime), automountServiceAccountToken: false };
 }
 
 /** What these agents may do, in their namespace only. */
-export function roleBindingOf(runtime: Runtime, clusterRole: string): RoleBinding {
+export function roleBindingOf(runtime: Runtime, clusterRole: string): New<RoleBinding> {
   const metadata = metadataOf(runtime);
   const { name, namespace } = metadata;
   return {
@@ -45,7 +46,7 @@ export function roleBindingOf(runtime: Runtime, clusterRole: string): RoleBindin
  * Only the run-extension-api and the gateway call a Pod of a pool, on one port: work comes by the API server, logs by the kubelet, which is
  * not held to it. Policies add up, so an operator can admit a scraper or a container of a template by one of their own.
  */
-export function networkPolicyOf(runtime: Runtime, installation: Installation | undefined): NetworkPolicy {
+export function networkPolicyOf(runtime: Runtime, installation: Installation | undefined): New<NetworkPolicy> {
   return {
     metadata: metadataOf(runtime),
     spec: {

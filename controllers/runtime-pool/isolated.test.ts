@@ -13,7 +13,7 @@ function one(name: string) {
   const running = [{ name: "runtime", ready: false, restartCount: 0, state: { running: { startedAt: start } } }];
   const pod = { ...made, status: { ...made.status, containerStatuses: name === "starting" ? [] : running } };
   const pods = name === "unborn" ? [] : [{ pod, activeRuns: Number(name.includes("busy")), holdsWorkspace: false }];
-  return { set: { ...makeReplicaSet(), metadata: { name } }, isCurrent: !name.includes("old"), pods };
+  return { set: { ...makeReplicaSet(), metadata: { uid: "uid", name } }, isCurrent: !name.includes("old"), pods };
 }
 
 test.each<[string, string[], number, number, string[], number?]>([
@@ -28,7 +28,7 @@ test.each<[string, string[], number, number, string[], number?]>([
   ["one that is not ready has its time", ["unready"], 1, 119_000, [], 1000],
   ["and is replaced after it", ["unready"], 1, 120_000, ["drain unready", "create"]],
   ["an image may take as long as it takes", ["starting"], 1, 1e9, []],
-])("%s", (_, names, wanted, afterMs, ...expected) => {
+])("%s", (_, names, wanted, afterMs, ...[changes, deadlineMs]) => {
   const plan = observeIsolated(
     { wanted, max: 3, wasUsed: ({ metadata }) => metadata.name.includes("used"), sets: names.map(one) },
     Date.parse(start) + afterMs,
@@ -36,7 +36,7 @@ test.each<[string, string[], number, number, string[], number?]>([
   const said = plan.changes.map((change) =>
     change.kind === "create" ? "create" : `${change.kind} ${("pod" in change ? change.pod : change.set).metadata.name}`,
   );
-  expect([said, plan.nextDeadlineMs]).toEqual(expected);
+  expect([said, plan.nextDeadlineMs]).toEqual([changes, deadlineMs]);
 });
 
 test("an isolated Pod has the sandbox of its Runtime, and neither its claim, its port for artifacts nor its cloud identity", () => {

@@ -40,7 +40,7 @@ function pod(name: string, options: PodOptions = {}): PoolPod {
 
 function set(name: string, replicas: number, pods: PoolPod[]) {
   const made: ReplicaSet = {
-    metadata: { name },
+    metadata: { uid: "uid", name },
     spec: { replicas, selector: {}, template: { spec: { containers: [] } } },
   };
   return { set: made, pods };

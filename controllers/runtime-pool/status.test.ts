@@ -9,18 +9,18 @@ import { statusOf } from "./status.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");
 const runtime: Runtime = {
-  metadata: { name: "bash", namespace: "n", generation: 3 },
+  metadata: { uid: "uid", name: "bash", namespace: "n", generation: 3 },
   spec: { template: { spec: { containers: [{ name: "runtime" }] } } },
 };
 
 function seen(pods: readonly Partial<Pod["status"]>[], setConditions: PodCondition[] = []): Seen {
   const set: ReplicaSet = {
-    metadata: { name: "set" },
+    metadata: { uid: "uid", name: "set" },
     spec: { replicas: 1, selector: {}, template: { spec: { containers: [] } } },
     status: { replicas: 1, conditions: setConditions },
   };
   const current = pods.map((status, i) => ({
-    pod: { metadata: { name: `p${i}` }, spec: { containers: [] }, status: { ...status } },
+    pod: { metadata: { uid: "uid", name: `p${i}` }, spec: { containers: [] }, status: { ...status } },
     activeRuns: 0,
     holdsWorkspace: false,
   }));

@@ -119,7 +119,7 @@ export class ClusterView implements World {
 
 function viewRuntime(runtime: Runtime): RuntimeView {
   return {
-    uid: runtime.metadata.uid ?? "",
+    uid: runtime.metadata.uid,
     deleting: runtime.metadata.deletionTimestamp !== undefined,
     capacity: capacityOf(runtime.spec) ?? {},
     references: listedKeys(runtime.spec),

@@ -389,7 +389,7 @@ export class Engine implements Waker {
   }
 
   #workloadOf(object: Run): Workload {
-    const uid = object.metadata.uid ?? "";
+    const uid = object.metadata.uid;
     const known = this.#workloads.get(uid);
     if (known !== undefined && jsonEqual(known.labels, object.metadata.labels ?? {})) return known;
     const run = workloadOf(object, known?.arrival ?? this.#arrivals++);

@@ -62,7 +62,7 @@ export function viewPod(
   replicaSet: (name: string) => ReplicaSet | undefined,
   runtimeUID: string | undefined,
 ): PodView {
-  const { namespace = "", name, uid = "" } = pod.metadata;
+  const { namespace = "", name, uid } = pod.metadata;
   return {
     key: podKey(namespace, uid),
     namespace,

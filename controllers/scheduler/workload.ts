@@ -57,7 +57,7 @@ export const poolKey = (namespace: string | undefined, runtime: string): string 
  * @param arrival see {@link Workload.arrival}
  */
 export function workloadOf(run: Run, arrival: number): Workload {
-  const { uid = "", namespace = "", name, labels, creationTimestamp } = run.metadata;
+  const { uid, namespace = "", name, labels, creationTimestamp } = run.metadata;
   return {
     uid,
     key: `${namespace}/${name}`,

@@ -35,7 +35,7 @@ export function createRunTtl(deps: ControllerDeps, informers: Informers): Contro
   });
   return createTtl("run-ttl", deps, runs, informers.runs, (run) => {
     if (!isTerminal(run.status?.phase) || isStep(run)) return undefined;
-    return seen.get(run.metadata.uid ?? "") ?? parseTime(run.status?.completionTime);
+    return seen.get(run.metadata.uid) ?? parseTime(run.status?.completionTime);
   });
 }
 
@@ -52,7 +52,7 @@ export function createWorkflowRunTtl(deps: ControllerDeps, informers: Informers)
     if (next === undefined && old?.metadata.uid !== undefined) firstSeen.delete(old.metadata.uid);
   });
   return createTtl("workflow-run-ttl", deps, workflowRuns, informers.workflowRuns, (run) => {
-    const uid = run.metadata.uid ?? "";
+    const uid = run.metadata.uid;
     const completed = parseTime(run.status?.completionTime);
     if (!hasEnded(run.status?.phase) || completed === undefined) {
       firstSeen.delete(uid);

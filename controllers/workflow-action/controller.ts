@@ -65,7 +65,7 @@ export function createWorkflowActionController(
     if (whyNotFound(action, informers.workflowRuns.get(`${namespace}/${name}`)) === undefined) return done;
     // A cache may be behind, and the answer is for ever.
     const target = await orNothing(client.of(workflowRuns).get({ name, namespace }));
-    const { uid = "" } = action.metadata;
+    const { uid } = action.metadata;
     // A run that is being deleted still says what was made of the action.
     const record = target?.status?.appliedActions?.find((each) => each.uid === uid);
     const message = whyNotFound(action, target);

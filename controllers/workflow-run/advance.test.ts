@@ -7,6 +7,7 @@ import type { Runtime, RuntimeSpec } from "#api/kinds/runtime.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { timestamp } from "#api/time.ts";
+import { withUid } from "#kube/testing/with-uid.ts";
 import { childWorkspace } from "#workflows/child-workspace.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { advance, type Effect, stepOf } from "./advance.ts";
@@ -65,7 +66,7 @@ class World {
   addRuntime(name: string, artifactStore?: RuntimeSpec["artifactStore"]): void {
     const spec: RuntimeSpec = { template: { spec: { containers: [{ name: "runtime" }] } } };
     this.runtimes.set(name, {
-      metadata: { name },
+      metadata: { uid: "uid", name },
       spec: { ...spec, ...(artifactStore === undefined ? {} : { artifactStore }) },
     });
   }
@@ -112,7 +113,7 @@ class World {
         const { attempt, collision } = effect;
         const runtime = runtimeNameOf(context);
         const job = { id: effect.job, runsOn: runtime.ok ? runtime.value : "" };
-        this.put(this.workspaces, childWorkspace({ owner: this.run, job, jobAttempt: attempt, collision }));
+        this.put(this.workspaces, withUid(childWorkspace({ owner: this.run, job, jobAttempt: attempt, collision })));
         return;
       }
       case "createRun": {
@@ -121,13 +122,13 @@ class World {
         if (found === undefined || step === undefined) throw new Error(`no step ${effect.step}`);
         const built = buildRun(context, status, found.place, found.plan, step.collision ?? 0);
         if (!built.ok) throw new Error(built.message);
-        this.put(this.runs, built.run);
+        this.put(this.runs, withUid(built.run));
         return;
       }
       case "createWorkflowRun": {
         const child = buildCall(context, status);
         if (child === undefined) throw new Error(`no child of ${effect.job}`);
-        this.put(this.children, child);
+        this.put(this.children, withUid(child));
         return;
       }
       case "deleteRun":
@@ -456,7 +457,7 @@ test("a child Run that was seen and is deleted is a failed step, not a hang", ()
   const world = new World({ a: job([step("one")]) });
   world.pass();
   const run = world.child("a/one");
-  world.sightings.set(run.metadata.uid ?? "", start);
+  world.sightings.set(run.metadata.uid, start);
   world.now = start + 2000;
   world.becomes("a/one", { phase: "Running", attempt: 1, startTime: timestamp(start) });
   expect(world.run.status?.jobs?.a?.steps?.[0]?.startTime).toBe(timestamp(start));
@@ -684,7 +685,7 @@ test("a step whose job has no name left for a workspace gets no further Run", ()
     jobAttempt: 1,
     collision: 100,
   });
-  world.workspaces.set(workspace.metadata.name, { kind: "ours", object: { ...workspace, status: lost } });
+  world.workspaces.set(workspace.metadata.name, { kind: "ours", object: { ...withUid(workspace), status: lost } });
   world.pass();
   expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Stopping", reason: "WorkspaceLost" });
   expect([...world.runs.keys()]).toEqual([run]);

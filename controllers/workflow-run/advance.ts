@@ -63,7 +63,7 @@ export function* advancing(seen: Seen, now: number): Work<Advanced> {
     ...(seen.heldBy !== undefined && { heldBy: seen.heldBy }),
     waitingBelow: () => seen.waitingBelow(),
     runUids: new Set(
-      [...seen.runs.values()].flatMap((found) => (found.kind === "ours" ? [found.object.metadata.uid ?? ""] : [])),
+      [...seen.runs.values()].flatMap((found) => (found.kind === "ours" ? [found.object.metadata.uid] : [])),
     ),
     withOutputs: (event, status) => withOutputs(event, seen, status),
     room: (bytes) => budget.take(bytes),

@@ -73,7 +73,7 @@ test("no Run is created in a workspace that belongs to somebody else, however la
   const owner = await plane.find(workflowRuns, "ci");
   if (owner === undefined) throw new Error("no WorkflowRun");
   const taken = childWorkspaceName({ owner, job: { id: "build" }, jobAttempt: 1 });
-  const theirs: PersistentWorkspace = { metadata: { name: taken, namespace }, spec: { runtime: "bash" } };
+  const theirs: PersistentWorkspace = { metadata: { uid: "uid", name: taken, namespace }, spec: { runtime: "bash" } };
   await plane.client.of(persistentWorkspaces).create(theirs);
   await plane.until(async () => (await child()) !== undefined, 60_000);
   expect(await job()).toMatchObject({ phase: "Running", collision: 1 });
@@ -218,7 +218,7 @@ test("owners that go round in a circle are no endless walk", async () => {
     });
   const [one, two] = [await create("one"), await create("two")];
   const owned = (child: string, owner: WorkflowRun) => {
-    const { name, uid = "" } = owner.metadata;
+    const { name, uid } = owner.metadata;
     const reference = { apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowRun", name, uid, controller: true };
     return plane.client
       .of(workflowRuns)

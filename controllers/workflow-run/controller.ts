@@ -69,7 +69,7 @@ export function createWorkflowRunController(
   const effects = createEffects(deps, informers, {
     workspaceTtlSeconds: settings.workspaceTtlSeconds,
     freeze: sources.freeze,
-    onRefused: (run, name, message) => memoryOf(run.metadata.uid ?? "").refused.set(name, message),
+    onRefused: (run, name, message) => memoryOf(run.metadata.uid).refused.set(name, message),
     waitingActions: desk.waiting,
     again: (run) => controller.enqueue(keyOf(run)),
   });
@@ -127,7 +127,7 @@ export function createWorkflowRunController(
         step: async (seen, now) => {
           const pass = await inSlices(advancing(seen, now), clock);
           const { status, changed, effects: due, answers, applied } = pass;
-          memoryOf(seen.run.metadata.uid ?? "").activeJobs = Object.values(status.jobs ?? {}).filter(isActive).length;
+          memoryOf(seen.run.metadata.uid).activeJobs = Object.values(status.jobs ?? {}).filter(isActive).length;
           // Of actions that changed nothing there is no record: they are answered all the same.
           const answer: AnswerActions = {
             type: "answer",
@@ -175,7 +175,7 @@ export function createWorkflowRunController(
     // What an action is told is for ever, also when nothing is written that could conflict: so it is decided on what is.
     const run = isBusy ? await orNothing(workflowRunClient.get(cached.metadata)) : cached;
     if (run === undefined || run.metadata.uid !== cached.metadata.uid) return undefined;
-    const { uid = "" } = run.metadata;
+    const { uid } = run.metadata;
     const ownRuns = informers.runs.byIndex("owner", uid);
     const ownWorkspaces = informers.workspaces.byIndex("owner", uid);
     if (hasEnded(run.status?.phase) && !ownRuns.some(isUnasked) && !ownWorkspaces.some(lacksTtl) && !isBusy) {
@@ -185,7 +185,7 @@ export function createWorkflowRunController(
     const memory = memoryOf(uid);
     const ownChildren = informers.workflowRuns.byIndex("owner", uid);
     for (const child of [...ownRuns, ...ownChildren]) {
-      const childUid = child.metadata.uid ?? "";
+      const childUid = child.metadata.uid;
       if (!memory.sightings.has(childUid)) memory.sightings.set(childUid, clock.now());
     }
     const parent = family.parentOf(run);

@@ -7,7 +7,7 @@ import type { Seen } from "./seen.ts";
 const now = Date.parse("2026-01-01T00:00:10Z");
 const jobs = { a: { "runs-on": "bash", steps: [{ name: "one", run: "true" }] } };
 const seen: Seen = {
-  run: { metadata: { name: "ci", namespace: "default" }, spec: { jobs } },
+  run: { metadata: { uid: "uid", name: "ci", namespace: "default" }, spec: { jobs } },
   source: { kind: "plan", compiled: compileWorkflow({ jobs }), inputs: {} },
   runs: new Map(),
   workspaces: new Map(),

@@ -1,6 +1,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { type Run, RunSpec } from "#api/kinds/run.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { New } from "#api/meta.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { boundOf } from "#api/schema.ts";
@@ -119,7 +120,7 @@ export function createEffects(
   }
 
   /** The Run of a step as the status that was just stored names it. */
-  function plannedRun(seen: Seen, effect: { job: string; step: string; parent?: string }): Run | undefined {
+  function plannedRun(seen: Seen, effect: { job: string; step: string; parent?: string }): New<Run> | undefined {
     const run = stored(seen);
     const context = contextOf({ ...seen, run }, effect.job);
     const job = memberOf(run.status?.jobs, effect.job);
@@ -141,7 +142,7 @@ export function createEffects(
    */
   async function create<T extends KubeObject>(
     seen: Seen,
-    object: T,
+    object: New<NoInfer<T>>,
     live: ResourceClient<T>,
     informer: Informer<T>,
   ): Promise<boolean> {

@@ -1,4 +1,5 @@
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { New } from "#api/meta.ts";
 import { timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { instanceFailedReasons } from "#machines/job-matrix.ts";
@@ -67,7 +68,10 @@ function inputsOf(context: JobContext): Given {
 }
 
 /** The child of a job as its status names it; undefined when it cannot be made any more. */
-export function buildCall(context: JobContext, { attempt = 1, collision = 0 }: JobStatus): WorkflowRun | undefined {
+export function buildCall(
+  context: JobContext,
+  { attempt = 1, collision = 0 }: JobStatus,
+): New<WorkflowRun> | undefined {
   const { seen, job } = context;
   const given = inputsOf(context);
   if (job.work.kind !== "workflow" || !given.ok) return undefined;

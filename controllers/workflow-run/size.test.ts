@@ -85,7 +85,7 @@ test.each(Object.entries(largeWorkflows))(
   "%s are admitted, and compiling them can be interrupted after each step",
   (_, large) => {
     const { jobs } = large;
-    const run: WorkflowRun = { metadata: { name: "large", namespace }, spec: { jobs } };
+    const run: WorkflowRun = { metadata: { uid: "uid", name: "large", namespace }, spec: { jobs } };
     expect(validateCreate("WorkflowRun", run)).toEqual([]);
     const work = compilingWorkflow({ jobs }, { path: "spec", languageOf: () => "bash" });
     let breaks = 0;

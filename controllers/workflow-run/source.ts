@@ -48,7 +48,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     const wanted = workflowRef?.name ?? "";
     const root = await rootOf(run);
     if (root === undefined) return { kind: "missing", workflow: wanted };
-    const name = snapshotName(root.metadata.name, root.metadata.uid ?? "");
+    const name = snapshotName(root.metadata.name, root.metadata.uid);
     const revision = await orNothing(revisions.get({ name, namespace: root.metadata.namespace }));
     if (revision !== undefined) return frozen(run, root, revision);
     // A job that is a Workflow never takes a live one.
@@ -125,7 +125,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
 
   return {
     async of(run) {
-      const uid = run.metadata.uid ?? "";
+      const uid = run.metadata.uid;
       const known = compiled.get(uid);
       // A Retry may have given it other inputs since.
       if (known !== undefined) return withInputs(known, run);

@@ -2,6 +2,7 @@ import { findCondition } from "#api/conditions.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
@@ -56,7 +57,7 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
     return waits.length === 0 ? done : after(Math.min(longestWaitMs, ...waits), "its next time");
   }
 
-  async function create(workflow: Workflow, run: WorkflowRun): Promise<void> {
+  async function create(workflow: Workflow, run: New<WorkflowRun>): Promise<void> {
     try {
       informers.workflowRuns.noteWrite(await client.of(workflowRuns).create(run));
     } catch (error) {

@@ -1,7 +1,9 @@
 /** What one entry of `on.schedule` asks for now, by the rules of a CronJob. Pure. */
+
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
 import { labelValue, scheduledRunName } from "#api/names.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
@@ -12,7 +14,7 @@ export interface Decision {
   /** Beyond the history, or replaced. */
   readonly remove: readonly WorkflowRun[];
   /** `time` is the one that it is for, milliseconds since the epoch. Its name says so: it cannot be created twice. */
-  readonly start?: { readonly run: WorkflowRun; readonly time: number };
+  readonly start?: { readonly run: New<WorkflowRun>; readonly time: number };
 }
 
 /** @param runs all of the Workflow */
@@ -34,7 +36,7 @@ export function decide(
   const name = scheduledRunName(metadata.name, index, time);
   const active = own.filter((run) => !hasEnded(run.status?.phase) && run.metadata.name !== name);
   if (concurrencyPolicy === "Forbid" && active.length > 0) return { remove };
-  const run: WorkflowRun = {
+  const run: New<WorkflowRun> = {
     metadata: {
       name,
       namespace: metadata.namespace ?? "",

@@ -7,7 +7,7 @@ const now = Date.parse("2026-01-01T00:00:00Z");
 
 function workflow(needs: string[]): Workflow {
   return {
-    metadata: { name: "w", generation: 3 },
+    metadata: { uid: "uid", name: "w", generation: 3 },
     spec: { jobs: { build: { "runs-on": "bash", needs, steps: [{ name: "a", run: "true" }] } } },
   };
 }

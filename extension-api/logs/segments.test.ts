@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { RunStatus } from "#api/kinds/run.ts";
 import { isOver, type Segment, segmentsOf } from "./segments.ts";
 
-const run = (status: RunStatus) => ({ metadata: { name: "a" }, spec: { runtime: "bash" }, status });
+const run = (status: RunStatus) => ({ metadata: { uid: "uid", name: "a" }, spec: { runtime: "bash" }, status });
 const past = (pod: string, from: number, to = from): Partial<Segment> => ({ pod, from, to, assigned: false });
 const now = (pod: string, from: number, to = from): Partial<Segment> => ({ pod, from, to, assigned: true });
 const one = { number: 1, pod: "p1" };

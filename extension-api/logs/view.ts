@@ -27,7 +27,7 @@ export class RunView {
   constructor(run: Run, only: number | undefined) {
     this.namespace = run.metadata.namespace ?? "";
     this.name = run.metadata.name;
-    this.uid = run.metadata.uid ?? "";
+    this.uid = run.metadata.uid;
     this.key = runKey(this.uid);
     this.#oldestMs = (parseTime(run.metadata.creationTimestamp) ?? 0) - clockSkewMs;
     this.#run = run;

@@ -80,5 +80,7 @@ const faults: Record<string, { change: Record<string, string>; says: string }> =
 };
 
 test.each(Object.entries(faults))("a ConfigMap with %s is refused, and the member named", (_, { change, says }) => {
-  expect(() => parseRequestHeaders({ metadata, data: { ...data, ...change } })).toThrow(says);
+  expect(() => parseRequestHeaders({ metadata: { ...metadata, uid: "uid" }, data: { ...data, ...change } })).toThrow(
+    says,
+  );
 });

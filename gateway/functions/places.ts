@@ -83,5 +83,5 @@ export class FunctionPlaces {
 function placeOf(run: Run | undefined): Place | undefined {
   if (run?.spec.mode?.function === undefined || run.status?.phase !== "Ready") return undefined;
   const agent = servingAgent(run);
-  return agent && { runUid: run.metadata.uid ?? "", agent };
+  return agent && { runUid: run.metadata.uid, agent };
 }

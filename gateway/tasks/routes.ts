@@ -2,6 +2,7 @@ import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { formatDuration, parseDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
+import type { Unnamed } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import { artifactsOfRun } from "#client/artifacts/artifact-refs.ts";
 import { ArtifactNotReadableError, readArtifact } from "#client/artifacts/artifacts.ts";
@@ -142,14 +143,14 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
 
 /** Creates the Run, or finds the one that an earlier request with the same key has created. */
 async function submit(
-  wanted: Run,
+  wanted: Unnamed<Run>,
   place: { readonly client: Client; readonly namespace: string },
 ): Promise<{ readonly run: Run; readonly isNew: boolean }> {
   try {
     return { run: await createRun(wanted, place), isNew: true };
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
-    const run = await place.client.of(runs).get({ name: wanted.metadata.name, namespace: place.namespace });
+    const run = await place.client.of(runs).get({ name: wanted.metadata.name ?? "", namespace: place.namespace });
     checkRepeated(run, wanted);
     return { run, isNew: false };
   }

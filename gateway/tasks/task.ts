@@ -2,6 +2,7 @@ import type { Task } from "#api/gateway-api.ts";
 import { hash8, sha256 } from "#api/hash.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
+import type { Unnamed } from "#api/meta.ts";
 import { modeOf } from "#api/runs.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 
@@ -46,7 +47,12 @@ const digestAnnotation = "kruntimes.io/request-digest";
  * @param key the caller's idempotency key: the same one gives the same name, so that the API server itself lets only one in
  * @throws StatusError 400
  */
-export function runOf(body: unknown, namespace: string, key: string | undefined, mode: "task" | "session"): Run {
+export function runOf(
+  body: unknown,
+  namespace: string,
+  key: string | undefined,
+  mode: "task" | "session",
+): Unnamed<Run> {
   if (typeof body !== "object" || body === null || Array.isArray(body)) {
     throw badRequest(
       'the body has to be the spec of a Run as JSON, for example {"runtime": "bash", "source": {"inline": "echo hello"}}',
@@ -59,18 +65,17 @@ export function runOf(body: unknown, namespace: string, key: string | undefined,
     throw badRequest("the header Idempotency-Key takes 1 to 255 letters, digits and . : + / = _ -");
   }
   const name = key === undefined ? { generateName: `${mode}-` } : { name: `${mode}-${sha256(key).slice(0, 20)}` };
-  // `name` is the server's to give; our types want it of every object that was read.
   const metadata = {
     ...name,
     namespace,
     annotations: { [digestAnnotation]: hash8(spec) },
-  } as unknown as Run["metadata"];
+  };
   return { metadata, spec };
 }
 
 /** Whether a Run is what came of an earlier request with the same key. @throws StatusError 409 when that one wanted something else */
-export function checkRepeated(before: Run, wanted: Run): void {
-  const digest = (run: Run) => run.metadata.annotations?.[digestAnnotation];
+export function checkRepeated(before: Run, wanted: Unnamed<Run>): void {
+  const digest = (run: Unnamed<Run>) => run.metadata.annotations?.[digestAnnotation];
   if (jsonEqual(digest(before), digest(wanted))) return;
   const message = "the Idempotency-Key was used for another task; every task needs its own";
   throw new StatusError(failure(409, "Conflict", message));

@@ -65,7 +65,7 @@ class Machine {
   async runningPod(): Promise<Pod> {
     const spec = { nodeName, containers: [{ name: "runtime", image: "i", args: ["executor"] }] };
     const made = await this.client.of(pods).create({ metadata: ref, spec });
-    this.directories.add(layout.podDirectory(made.metadata.uid ?? ""));
+    this.directories.add(layout.podDirectory(made.metadata.uid));
     const containerStatuses = [{ name: "runtime", ready: true, started: true, restartCount: 2 }];
     return this.client.of(pods).update({ ...made, status: { phase: "Running", containerStatuses } }, "status");
   }
@@ -159,7 +159,7 @@ test("mounted Secrets and ConfigMaps are there before the agent, follow their ob
     },
   });
   await clock.settle();
-  const { uid = "" } = made.metadata;
+  const { uid } = made.metadata;
   expect(machine.started).toBe(1);
   expect(text(directory("secrets", "db", uid))).toEqual(["user=ada"]);
   expect(machine.published.get(directory("configmaps", "settings", uid))).toEqual({});

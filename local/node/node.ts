@@ -94,7 +94,7 @@ export function createNode(deps: NodeDeps): LocalNode {
 
   function refresh(object: KubeObject | undefined): void {
     for (const pod of informer.values()) {
-      if (pod.metadata.namespace === object?.metadata.namespace && mounted.has(pod.metadata.uid ?? "")) {
+      if (pod.metadata.namespace === object?.metadata.namespace && mounted.has(pod.metadata.uid)) {
         controller.enqueue(keyOf(pod));
       }
     }
@@ -104,11 +104,11 @@ export function createNode(deps: NodeDeps): LocalNode {
     const pod = informer.get(key);
     await endOthers(key, pod?.metadata.uid);
     if (pod === undefined) return done;
-    if (orphans.has(pod.metadata.uid ?? "")) return endOrphan(pod);
+    if (orphans.has(pod.metadata.uid)) return endOrphan(pod);
     if (pod.metadata.deletionTimestamp !== undefined) return terminate(pod);
     if (pod.status?.phase === "Failed" || pod.status?.phase === "Succeeded") return done;
-    references.publish(pod.metadata.namespace ?? "", mounted.get(pod.metadata.uid ?? "") ?? []);
-    const runner = runners.get(pod.metadata.uid ?? "") ?? start(key, pod);
+    references.publish(pod.metadata.namespace ?? "", mounted.get(pod.metadata.uid) ?? []);
+    const runner = runners.get(pod.metadata.uid) ?? start(key, pod);
     if (runner instanceof PodRunner) return write(pod, runningStatus(pod, runner, clock.now()));
     return write(pod, waitingStatus(pod, runner, clock.now()));
   }
@@ -131,7 +131,7 @@ export function createNode(deps: NodeDeps): LocalNode {
   }
 
   function start(key: string, pod: Pod): PodRunner | PlanFailure {
-    const { uid = "", namespace } = pod.metadata;
+    const { uid, namespace } = pod.metadata;
     const names = [...claims.values()].filter((claim) => claim.metadata.namespace === namespace);
     const plan = planPod(pod, deps.layout, new Set(names.map((claim) => claim.metadata.name)));
     if ("reason" in plan) return plan;
@@ -171,7 +171,7 @@ export function createNode(deps: NodeDeps): LocalNode {
 
   /** Drains until the deadline that deletionTimestamp is, then ends what is left and removes the object. */
   async function terminate(pod: Pod): Promise<Outcome> {
-    const { uid = "", deletionTimestamp = "" } = pod.metadata;
+    const { uid, deletionTimestamp = "" } = pod.metadata;
     const runner = runners.get(uid);
     const leftMs = Date.parse(deletionTimestamp) - clock.now();
     if (runner !== undefined && !runner.ended && leftMs > 0) {
@@ -228,7 +228,7 @@ export function createNode(deps: NodeDeps): LocalNode {
   async function adopt(): Promise<void> {
     const known = new Set<string>();
     for (const pod of informer.values()) {
-      const { uid = "" } = pod.metadata;
+      const { uid } = pod.metadata;
       known.add(uid);
       if (pod.spec.nodeName === undefined) continue;
       orphans.add(uid);
@@ -247,7 +247,7 @@ export function createNode(deps: NodeDeps): LocalNode {
    * As on a machine that was switched off and on: the Pod stays, with its UID and its volumes, and only its processes are new. What an
    * earlier process of ours left running ends first, because nobody reads its output any more.
    */
-  async function endOrphan({ metadata: { uid = "" } }: Pod): Promise<Outcome> {
+  async function endOrphan({ metadata: { uid } }: Pod): Promise<Outcome> {
     await deps.processes.endPod(uid);
     orphans.delete(uid);
     return after(0, "the containers start anew");

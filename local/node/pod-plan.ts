@@ -70,7 +70,7 @@ function referenceVolume(pod: Pod, volume: Volume, layout: NodeLayout): MountedR
     ? (["Secret", volume.secret.secretName] as const)
     : (["ConfigMap", volume.configMap?.name] as const);
   if (name === undefined) return undefined;
-  return { kind, name, directory: layout.podReference(pod.metadata.uid ?? "", kind, name) };
+  return { kind, name, directory: layout.podReference(pod.metadata.uid, kind, name) };
 }
 
 function volumeDirectory(
@@ -86,7 +86,7 @@ function volumeDirectory(
   }
   // A token is of no use here: the agent gets the one of the local API server.
   if (volume.emptyDir !== undefined || volume.projected !== undefined) {
-    return layout.podVolume(pod.metadata.uid ?? "", volume.name);
+    return layout.podVolume(pod.metadata.uid, volume.name);
   }
   const source = Object.keys(volume).find((key) => key !== "name") ?? "none";
   return {
@@ -123,8 +123,8 @@ function planContainer(
 
   const result = args.map((arg) => {
     // Beside the volumes of the Pod, which its programs may look into.
-    if (arg.startsWith("--artifact-port=")) return `--artifact-socket=${layout.artifactSocket(pod.metadata.uid ?? "")}`;
-    if (arg.startsWith("--service-port=")) return `--service-socket=${layout.serviceSocket(pod.metadata.uid ?? "")}`;
+    if (arg.startsWith("--artifact-port=")) return `--artifact-socket=${layout.artifactSocket(pod.metadata.uid)}`;
+    if (arg.startsWith("--service-port=")) return `--service-socket=${layout.serviceSocket(pod.metadata.uid)}`;
     const flag = /^(--[a-z-]+=)(.*)$/s.exec(arg);
     return flag === null ? mapped(arg) : `${flag[1]}${mapped(flag[2] ?? "")}`;
   });
@@ -171,7 +171,7 @@ function variableValue(pod: Pod, variable: EnvVar): string | undefined {
     case "metadata.namespace":
       return pod.metadata.namespace ?? "default";
     case "metadata.uid":
-      return pod.metadata.uid ?? "";
+      return pod.metadata.uid;
     case "spec.nodeName":
       return pod.spec.nodeName ?? "";
     case "status.podIP":

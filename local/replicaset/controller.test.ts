@@ -9,7 +9,7 @@ import { deletionCostAnnotation } from "./rank.ts";
 const at = { name: "rs", namespace: "default" };
 
 const replicaSet = (replicas: number, more: Partial<ReplicaSet["spec"]> = {}): ReplicaSet => ({
-  metadata: { ...at },
+  metadata: { uid: "uid", ...at },
   spec: {
     replicas,
     selector: { matchLabels: { app: "x" } },

@@ -73,7 +73,7 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
   async function reconcile(key: string): Promise<Outcome> {
     const set = sets.get(key);
     if (set === undefined) return done;
-    const { uid = "", namespace = "" } = set.metadata;
+    const { uid, namespace = "" } = set.metadata;
     const candidates = [...podCache.byIndex("controller", uid), ...podCache.byIndex("orphans", namespace)];
     const { owned, adopt, release } = claim(set, candidates);
     for (const change of release) await rewriteOwners(change);

@@ -1,3 +1,4 @@
+import type { New } from "#api/meta.ts";
 import { controllerReference, type Pod, type PodCondition, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { inDeletionOrder, isReady, readySince } from "./rank.ts";
 
@@ -73,7 +74,7 @@ export function withFailure(
 }
 
 /** A new Pod of the set; the server completes its name with five random letters. */
-export function podOf(set: ReplicaSet): Pod {
+export function podOf(set: ReplicaSet): New<Pod> {
   const { metadata = {}, spec } = set.spec.template;
   return {
     apiVersion: "v1",

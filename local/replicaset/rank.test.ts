@@ -24,6 +24,7 @@ function pod(name: string, traits: Traits = {}): Pod {
   const node = "node" in traits ? traits.node : "n1";
   return {
     metadata: {
+      uid: "uid",
       name,
       namespace: "default",
       creationTimestamp: created,

@@ -36,7 +36,7 @@ test("every file of a state directory is its owner's alone, whatever the mode of
   const directory = newDirectory();
   chmodSync(directory, 0o755);
   const state = open(directory);
-  state.storage.put("things", { apiVersion: "v1", kind: "Thing", metadata: { name: "a" } });
+  state.storage.put("things", { apiVersion: "v1", kind: "Thing", metadata: { uid: "uid", name: "a" } });
   const served = await state.serve(hello, {});
   expect(readdirSync(directory)).toEqual(
     expect.arrayContaining(["token", "tls.key", "kubeconfig", "lock", "cluster.sqlite", "cluster.sqlite-wal"]),
@@ -149,7 +149,7 @@ test("objects are kept over a restart by sqlite and forgotten by memory", () => 
     ["memory", false],
   ] as const) {
     const state = open(directory, choice);
-    state.storage.put("things", { apiVersion: "v1", kind: "Thing", metadata: { name: "a" } });
+    state.storage.put("things", { apiVersion: "v1", kind: "Thing", metadata: { uid: "uid", name: "a" } });
     state.release();
     const again = open(directory, choice);
     expect(again.storage.get(key) !== undefined, choice).toBe(kept);

@@ -7,13 +7,13 @@ import { createInformer } from "#kube/informer.ts";
 import { done } from "#kube/outcome.ts";
 import { sleep } from "#kube/ports.ts";
 import { resumption } from "#machines/attempt.ts";
+import { createBackgroundEnder, isOver } from "#runtime/agent/sharing/background.ts";
 import { type ExecutionSummary, executionKey } from "#runtime/executor-client.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { AttemptRunner, type RunnerContext } from "./attempt-runner.ts";
 import { fits } from "./capacity.ts";
 import type { AgentDeps } from "./deps.ts";
 import { forgetAttempt, killAttempt } from "./execute.ts";
-import { createJobEnder, isOver } from "./jobs.ts";
 import { Semaphore } from "./semaphore.ts";
 import type { Service } from "./service.ts";
 import { removeStrayFiles } from "./stray-files.ts";
@@ -110,7 +110,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       return done;
     },
   });
-  const jobEnder = createJobEnder(deps, workspaces);
+  const ender = createBackgroundEnder(deps, workspaces);
   let caughtUp = false;
   let draining = false;
   let ready = false;
@@ -121,13 +121,13 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
   });
   runInformer.onChange((old, run) => {
     if (old === undefined || run !== undefined) return;
-    over.delete(old.metadata.uid ?? "");
-    runners.get(old.metadata.uid ?? "")?.observe(undefined);
+    over.delete(old.metadata.uid);
+    runners.get(old.metadata.uid)?.observe(undefined);
     cleanUp(old.spec.workspace?.name);
   });
   workspaceInformer.onChange((old, workspace) => {
     if (workspace === undefined) return;
-    if (old !== undefined && !isOver(old) && isOver(workspace)) jobEnder.enqueue(workspace.metadata.name);
+    if (old !== undefined && !isOver(old) && isOver(workspace)) ender.enqueue(workspace.metadata.name);
     cleanUp(workspace.metadata.name);
   });
 
@@ -145,7 +145,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
   /** A Run as the watch shows it: one that is new here begins, one at work learns what changed. */
   function consider(run: Run): void {
     if (!caughtUp || life.signal.aborted) return;
-    const uid = run.metadata.uid ?? "";
+    const uid = run.metadata.uid;
     const runner = runners.get(uid);
     if (runner !== undefined) {
       runner.observe(run);
@@ -160,7 +160,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
   /** Assigned to this Pod, and not an assignment that is over: then the watch is behind our own report. */
   function isNew({ metadata, status }: Run): boolean {
     const isHere = status?.assignedPodUID === self.podUid;
-    return isHere && (status.assignmentEpoch ?? 0) > (over.get(metadata.uid ?? "") ?? -1);
+    return isHere && (status.assignmentEpoch ?? 0) > (over.get(metadata.uid) ?? -1);
   }
 
   function begin(run: Run): void {
@@ -211,7 +211,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     const known = new Map(listed.map((summary) => [executionKey(summary), summary]));
     for (const run of runInformer.values()) {
       if (run.status?.assignedPodUID !== self.podUid || !isAtWork(run)) continue;
-      const key = executionKey({ runUid: run.metadata.uid ?? "", attempt: run.status.attempt ?? 0 });
+      const key = executionKey({ runUid: run.metadata.uid, attempt: run.status.attempt ?? 0 });
       resume(run, known.get(key), { bootId, bootTime });
       for (const [other, { runUid }] of known) if (runUid === run.metadata.uid) known.delete(other);
     }
@@ -236,8 +236,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     try {
       const { listed, ...boot } = await askExecutor();
       const run = runInformer.get(keyOf({ metadata }));
-      if (run === undefined || run.metadata.uid !== metadata.uid || runners.has(metadata.uid ?? "") || !isNew(run))
-        return;
+      if (run === undefined || run.metadata.uid !== metadata.uid || runners.has(metadata.uid) || !isNew(run)) return;
       const { attempt } = run.status ?? {};
       resume(
         run,
@@ -284,8 +283,8 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
         const health = await executor.health(life.signal);
         healthy = health.healthy;
         for (const runner of runners.values()) runner.noteExecutor(health.bootId);
-        // For jobs that ended while no agent was there, or before their last step did.
-        for (const job of health.backgroundOwners ?? []) jobEnder.enqueue(job);
+        // For workspaces that were over while no agent was there, or before their last Run was.
+        for (const owner of health.backgroundOwners ?? []) ender.enqueue(owner);
       } catch (error) {
         logger.debug("the executor does not answer", { error });
       }
@@ -323,7 +322,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       caughtUp = true;
       for (const run of runInformer.values()) consider(run);
       cleaner.start(life.signal);
-      jobEnder.start(life.signal);
+      ender.start(life.signal);
       void watchHealth();
       if (store !== undefined) void sweep(store);
     },

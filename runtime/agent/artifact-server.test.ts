@@ -40,7 +40,7 @@ beforeEach(async () => {
   const owner = { clusterUid: "cluster", namespace: "default" };
   store = createMemoryStore({ owner, random: seededRandom(1), now, volumeClaimName: "store" }, memoryVolume({ now }));
   const made = await client.of(runs).create({ metadata: { name: "build", namespace: "default" }, spec: task });
-  uid = made.metadata.uid ?? "";
+  uid = made.metadata.uid;
   ref = await put("dist.bin", content);
   await client.of(runs).update({ ...made, status: { phase: "Pending", artifactRefs: [ref] } }, "status");
   listener = listenForArtifacts(

@@ -66,7 +66,7 @@ async function keepReferenced({ client, namespace }: SweepDeps, unclaimed: Set<s
   };
   await keepRecorded();
   for await (const { metadata, spec, status } of pages(client, runs, options)) {
-    unclaimed.delete(metadata.uid ?? "");
+    unclaimed.delete(metadata.uid);
     if (!isTerminal(status?.phase)) keep((spec.artifactInputs ?? []).map(({ ref }) => ref));
   }
   await keepRecorded();

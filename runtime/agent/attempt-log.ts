@@ -1,5 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { RunLayout } from "#files/layout.ts";
+import { sharesIn } from "#runtime/agent/sharing/background.ts";
+import { sharedMasks } from "#runtime/agent/sharing/masks.ts";
 import type { ExecutionId } from "#runtime/executor-client.ts";
 import { secretPatterns } from "#runtime/logs/masker.ts";
 import { RunLog, type RunLogOptions } from "#runtime/logs/run-log.ts";
@@ -7,8 +9,6 @@ import { type TextMask, textMask } from "#runtime/logs/text-mask.ts";
 import { secretsNow } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import type { AgentDeps } from "./deps.ts";
-import { jobMasks } from "./job-masks.ts";
-import { jobOf } from "./jobs.ts";
 
 /** The log of one attempt, and the values that neither it nor any other text may show. */
 export class AttemptLog {
@@ -43,8 +43,13 @@ export class AttemptLog {
     const { references, self } = this.#deps;
     const recalled = this.#secrets ? undefined : await secretsNow(run.spec, new Lookup(references, self.runtime));
     if (recalled !== undefined) this.keepSecret(recalled.secrets);
-    const job = jobOf(run);
-    const log = this.open(id, job === undefined ? {} : await jobMasks(this.#deps, job, this.secrets));
+    const workspace = sharesIn(run);
+    const log = this.open(
+      id,
+      workspace === undefined
+        ? {}
+        : await sharedMasks(this.#deps, { workspace, ...run.spec.mode?.task?.shared }, this.secrets),
+    );
     if (recalled !== undefined) await log.system("the agent restarted; earlier records are in the log before");
     if (recalled?.isComplete === false) {
       await log.system("a Secret of this Run is gone: if the program prints its value, it is not masked");
@@ -52,11 +57,11 @@ export class AttemptLog {
     return log;
   }
 
-  /** Ends the log of a program; that of a step with its summary. */
+  /** Ends the log of a program; of one that shares, with its summary. */
   async end(run: Run, { summary }: RunLayout): Promise<void> {
     const { files } = this.#deps;
     await this.#log?.end(
-      jobOf(run) ? await files.readFile(summary, maxSummaryBytes).catch(() => undefined) : undefined,
+      sharesIn(run) ? await files.readFile(summary, maxSummaryBytes).catch(() => undefined) : undefined,
     );
   }
 }

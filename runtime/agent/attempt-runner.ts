@@ -91,7 +91,7 @@ export class AttemptRunner {
   #termination: string | undefined;
 
   constructor(run: Run, context: RunnerContext) {
-    this.runUid = run.metadata.uid ?? "";
+    this.runUid = run.metadata.uid;
     this.epoch = run.status?.assignmentEpoch ?? 0;
     this.requests = requestsOf(run.spec) ?? {};
     this.#log = new AttemptLog(context.deps);

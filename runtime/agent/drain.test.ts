@@ -20,7 +20,7 @@ async function arrange(
   // Finalizers keep what is being deleted.
   const finalizers = ["example.com/kept"];
   await client.of(namespaces).create({ metadata: { name: "n", finalizers } });
-  const pod: Pod = { metadata: { name: "p", namespace: "n", finalizers }, spec: { containers: [] } };
+  const pod: Pod = { metadata: { uid: "uid", name: "p", namespace: "n", finalizers }, spec: { containers: [] } };
   const { uid = "" } = (await client.of(pods).create(pod)).metadata;
   if (change.deleted) await client.of(pods).delete({ name: "p", namespace: "n" });
   if (change.namespaceDeleted) await client.of(namespaces).delete({ name: "n" });

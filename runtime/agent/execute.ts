@@ -6,6 +6,7 @@ import { parseTime } from "#api/time.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { sleep } from "#kube/ports.ts";
 import type { AttemptEvent } from "#machines/attempt.ts";
+import { sharesIn } from "#runtime/agent/sharing/background.ts";
 import {
   AttemptOverError,
   BootIdChangedError,
@@ -20,7 +21,6 @@ import {
 import { Printed } from "#runtime/logs/printed.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { type AgentDeps, killGraceMs } from "./deps.ts";
-import { jobOf } from "./jobs.ts";
 import { lastEnd } from "./last-end.ts";
 import { patiently } from "./patience.ts";
 import type { Prepared } from "./prepare.ts";
@@ -32,19 +32,19 @@ export function executeRequest(
   deps: AgentDeps,
   run: Run,
   { attempt, bootId, layout }: { readonly attempt: number; readonly bootId: string; readonly layout: RunLayout },
-  { script, variables, step }: Omit<Prepared, "event">,
+  { script, variables, shared }: Omit<Prepared, "event">,
 ): ExecuteRequest {
-  const backgroundOwner = jobOf(run);
+  const backgroundOwner = sharesIn(run);
   return {
     ...(backgroundOwner !== undefined && { backgroundOwner }),
-    runUid: run.metadata.uid ?? "",
+    runUid: run.metadata.uid,
     attempt,
     bootId,
     workingDir: posix.resolve(layout.workingDirectory, run.spec.mode?.task?.workingDir ?? ""),
     ...(script === undefined ? {} : { script }),
     args: run.spec.mode?.task?.args ?? [],
     env: variables?.env ?? {},
-    ...step,
+    ...shared,
     platformEnv: {
       KRUNTIME_OUTPUTS: layout.outputs,
       KRUNTIME_ARTIFACTS_DIR: layout.artifacts,
@@ -52,7 +52,7 @@ export function executeRequest(
       KRUNTIME_NAMESPACE: deps.self.namespace,
       HOME: layout.home,
       TMPDIR: layout.tmp,
-      ...step?.platformEnv,
+      ...shared?.platformEnv,
     },
   };
 }

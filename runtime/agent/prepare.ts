@@ -7,6 +7,8 @@ import { prepareRun } from "#files/runs.ts";
 import { prepareWorkspace, WorkspaceLostError } from "#files/workspaces.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { AttemptEvent } from "#machines/attempt.ts";
+import { sharesIn } from "#runtime/agent/sharing/background.ts";
+import { SharedFileError, type SharedVariables, sharedVariables } from "#runtime/agent/sharing/variables.ts";
 import { type ProgramEnvironment, programEnvironment } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import { MissingReferenceError } from "#runtime/references/port.ts";
@@ -14,16 +16,14 @@ import { gitCredentials } from "#runtime/source/credentials.ts";
 import { SourceFailedError } from "#runtime/source/port.ts";
 import { fetchGitSource, writeInlineSource } from "#runtime/source/prepare.ts";
 import type { AgentDeps, Means } from "./deps.ts";
-import { jobOf } from "./jobs.ts";
 import { patiently } from "./patience.ts";
 import { isTransientApiError } from "./run-status-writer.ts";
-import { StepFileError, type StepVariables, stepVariables } from "./step-variables.ts";
 import type { Workspaces } from "./workspaces.ts";
 
 /** The paths of the current attempt of a Run. */
 export function layoutOf(deps: AgentDeps, run: Run, attempt: number): RunLayout {
   const workspace = run.spec.workspace?.name;
-  const runUid = run.metadata.uid ?? "";
+  const runUid = run.metadata.uid;
   return runLayout(deps.files.root, { runUid, attempt, ...(workspace === undefined ? {} : { workspace }) });
 }
 
@@ -37,8 +37,8 @@ export interface Prepared {
   /** Absolute path of the script; none when the arguments are the command. */
   readonly script?: string;
   readonly variables?: ProgramEnvironment;
-  /** Of a step, in their place. */
-  readonly step?: StepVariables;
+  /** Of a Run that shares, in their place. */
+  readonly shared?: SharedVariables;
 }
 
 /** Reads what the Run refers to, makes the directories of the attempt, and puts its source in place. */
@@ -58,11 +58,12 @@ export async function prepare(
     if (run.spec.mode?.function !== undefined) await deps.files.makeDirectory(layout.inputs);
     signal.throwIfAborted();
     const script = await placeSource({ deps, pools }, lookup, run, layout, signal);
-    const step = jobOf(run) === undefined ? undefined : await stepVariables(deps.files, run, layout, variables.env);
+    const shared =
+      sharesIn(run) === undefined ? undefined : await sharedVariables(deps.files, run, layout, variables.env);
     return {
       event: { type: "PREPARED" },
       variables,
-      ...(step && { step }),
+      ...(shared && { shared }),
       ...(script === undefined ? {} : { script }),
     };
   } catch (error) {
@@ -75,7 +76,7 @@ export async function prepare(
     });
     if (error instanceof MissingReferenceError) return failed("SecretNotAvailable");
     if (error instanceof WorkspaceLostError) return failed("WorkspaceLost");
-    if (error instanceof StepFileError) return failed("StartFailed");
+    if (error instanceof SharedFileError) return failed("StartFailed");
     if (error instanceof SourceFailedError) return failed("SourceFailed");
     return failed("StartFailed", `the directories of the Run cannot be made: ${message}`);
   }

@@ -76,7 +76,7 @@ async function unfinishedOf(
     const options = { namespace: self.namespace, fieldSelector: unfinishedRuns, limit: pageSize, signal };
     const list = () => client.of(runs).list({ ...options, ...(next && { continue: next }) });
     const page = await patiently(list, { clock, random, signal, isTransient: isTransientApiError });
-    for (const { metadata } of page.items) if (uids.has(metadata.uid ?? "")) found.add(metadata.uid ?? "");
+    for (const { metadata } of page.items) if (uids.has(metadata.uid)) found.add(metadata.uid);
     next = page.metadata.continue || undefined;
   } while (next !== undefined);
   return found;

@@ -1,3 +1,4 @@
+import type { New } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { parseTime, timestamp } from "#api/time.ts";
 import { apiVersionOf, type Lease, leases } from "#kube/builtin.ts";
@@ -79,7 +80,7 @@ async function takeTurn(deps: SweeperDeps, signal: AbortSignal): Promise<"mine" 
 const isOf = (lease: Lease | undefined, runtimeUid: string): boolean =>
   lease?.metadata.ownerReferences?.some(({ uid }) => uid === runtimeUid) ?? false;
 
-function leaseOf({ clock, namespace, pod, runtime, intervalMs }: SweeperDeps): Lease {
+function leaseOf({ clock, namespace, pod, runtime, intervalMs }: SweeperDeps): New<Lease> {
   return {
     metadata: {
       name: sweepLease(runtime.name),

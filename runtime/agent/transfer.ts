@@ -45,7 +45,7 @@ export async function stage(
  * the Run (itself, if it has none) and what it is to do.
  */
 function stagingOwner({ metadata, spec }: Run): string {
-  const owner = metadata.ownerReferences?.find(({ controller }) => controller)?.uid ?? metadata.uid ?? "";
+  const owner = metadata.ownerReferences?.find(({ controller }) => controller)?.uid ?? metadata.uid;
   return `${owner}/${hash8([spec.workspace?.name, spec.source, spec.mode, spec.artifactInputs])}`;
 }
 
@@ -109,7 +109,7 @@ export async function upload(
   ended: AbortSignal,
 ): Promise<AttemptEvent> {
   const { clock, collections } = deps;
-  const id = { runUid: run.metadata.uid ?? "", attempt: run.status?.attempt ?? 1 };
+  const id = { runUid: run.metadata.uid, attempt: run.status?.attempt ?? 1 };
   if ((await collections?.begin(id)) === false) {
     const message =
       "the agent ran out of memory while it stored the artifacts; leave fewer files, or pack them yourself";
@@ -125,7 +125,7 @@ export async function upload(
     : undefined;
   const request = {
     directory: layout.artifacts,
-    runUid: run.metadata.uid ?? "",
+    runUid: run.metadata.uid,
     runtime: deps.self.runtime,
     limits: deps.artifactLimits,
     reveals: revealing(secrets),

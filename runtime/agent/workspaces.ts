@@ -67,7 +67,7 @@ export class Workspaces {
     workspace: PersistentWorkspace,
     prepare: (used: WorkspaceOwner["used"]) => Promise<unknown>,
   ): Promise<void> {
-    const uid = workspace.metadata.uid ?? "";
+    const uid = workspace.metadata.uid;
     const before = this.#preparing.get(uid) ?? Promise.resolve();
     const turn = before
       .catch(() => {}) // its own Run has been told
@@ -89,7 +89,7 @@ export class Workspaces {
    * about to be emptied, so it is looked at closely: the controller may not have written yet that it was used.
    */
   async #wasUsed({ metadata, status }: PersistentWorkspace, isThere: boolean): Promise<boolean> {
-    if (this.#used.has(metadata.uid ?? "")) return true;
+    if (this.#used.has(metadata.uid)) return true;
     if (status?.lastUsedTime === undefined && !isThere) return false;
     const { client, self } = this.#deps;
     const fieldSelector = `status.assignedPod=${self.pod}`;
@@ -123,7 +123,7 @@ export class Workspaces {
       const live = await orNothing(client.of(persistentWorkspaces).get(cached.metadata));
       if (live === undefined || live.metadata.uid !== uid || !this.#isOurs(live)) return;
       await removeWorkspace(files, workspaceLayout(files.root, name));
-      this.#used.delete(uid ?? "");
+      this.#used.delete(uid);
       const finalizers = live.metadata.finalizers?.filter((one) => one !== workspaceFinalizer);
       const { resourceVersion } = live.metadata;
       await client.of(persistentWorkspaces).patch(live.metadata, { metadata: { uid, resourceVersion, finalizers } });

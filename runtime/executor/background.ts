@@ -1,4 +1,4 @@
-/** Processes that outlive their execution until their owner is cancelled: the servers that steps of a job start. */
+/** Processes that outlive their execution until their owner is cancelled: a server that one Run starts for the next. */
 import { type KillTarget, type KillWorld, killAll } from "#runtime/executor/kill.ts";
 import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 

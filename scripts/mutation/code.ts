@@ -41,8 +41,7 @@ export async function* huntCode(chosen: ReadonlySet<Area>, faults: number, seed:
 }
 
 /** What only tests use is not looked at. */
-const isSource = (file: string) =>
-  !/\.(?:test|gen|d)\.ts$|cases\.ts$|\/testing\/|\/(?:conformance|simulated)-/.test(file);
+const isSource = (file: string) => !/\.(?:test|gen|d)\.ts$|cases\.ts$|\/testing\/|\/conformance-/.test(file);
 
 async function hunt(area: Area, places: readonly Place[]): Promise<Hunt> {
   const results = await new Stryker({

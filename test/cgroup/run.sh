@@ -5,7 +5,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 kernel=${1:?name the image of a kernel}
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+trap "rm -rf $(printf %q "$work")" EXIT
 mkdir -p "$work"/root/{bin,dev,proc,sys,tmp}
 node=$(node -p process.execPath)
 rolldown "$here/container.ts" --platform node --external @lydell/node-pty --file "$work/root/container.mjs" >/dev/null

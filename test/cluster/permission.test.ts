@@ -1,4 +1,5 @@
 /** Who may run in which workspace, decided by a real API server with RBAC, for people who are impersonated. */
+
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
@@ -6,6 +7,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
+import type { New } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
@@ -24,7 +26,7 @@ const inWorkspace = (namespace: string, name: string, workspace: string, runtime
   bashRun(namespace, name, "true", { workspace: { name: workspace }, runtime });
 
 /** What the API server answers: 201, or the code and the text of its refusal. */
-async function answer(client: Client, run: Run): Promise<{ code: number; text: string }> {
+async function answer(client: Client, run: New<Run>): Promise<{ code: number; text: string }> {
   try {
     await client.of(runs).create(run);
     return { code: 201, text: "" };
@@ -35,7 +37,7 @@ async function answer(client: Client, run: Run): Promise<{ code: number; text: s
 }
 
 /** Rights take a moment until every part of the API server has them. */
-const allowed = (client: Client, run: (attempt: number) => Run) => {
+const allowed = (client: Client, run: (attempt: number) => New<Run>) => {
   let attempts = 0;
   return expect
     .poll(async () => (await answer(client, run(attempts++))).code, { timeout: 10_000, interval: 200 })
@@ -172,7 +174,7 @@ async function twoJobs(admin: Client, namespace: string): Promise<Readonly<Recor
 }
 
 /** A Run that looks like a child of the job to which the workspace belongs. */
-const childOf = ({ workspace }: Job, name: string, change: Partial<Run["metadata"]> = {}): Run => {
+const childOf = ({ workspace }: Job, name: string, change: Partial<Run["metadata"]> = {}): New<Run> => {
   const { namespace = "", labels: own, ownerReferences } = workspace.metadata;
   const run = inWorkspace(namespace, name, workspace.metadata.name, "nobody");
   return {
@@ -206,7 +208,7 @@ test("the controller needs no right: it proves that a workspace is that of the j
     ...reference,
     uid: "00000000-0000-4000-8000-000000000000",
   }));
-  const refused: Record<string, [Run, string]> = {
+  const refused: Record<string, [New<Run>, string]> = {
     "another job's workspace": [cross, "is not that of one job"],
     "no owner": [childOf(build, "x", { ownerReferences: [] }), "the Run has no WorkflowRun as its controller"],
     "a stale owner": [childOf(build, "x", { ownerReferences: stale }), "belong to different WorkflowRuns"],

@@ -1,10 +1,12 @@
 /** The platform in the cluster of the tests, installed by its chart; and what tests do with it. */
+
 import { createHash } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { expect, inject, onTestFailed } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
+import type { New } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
@@ -145,7 +147,7 @@ export function clientWithToken(token: string): Client {
 export const podSpec = (spec: object) => spec as Runtime["spec"]["template"]["spec"];
 
 /** A Runtime with our bash image. */
-export function bashRuntime(namespace: string, change: Partial<Runtime["spec"]> = {}, name = "bash"): Runtime {
+export function bashRuntime(namespace: string, change: Partial<Runtime["spec"]> = {}, name = "bash"): New<Runtime> {
   return {
     apiVersion: "kruntimes.io/v1alpha1",
     kind: "Runtime",
@@ -165,7 +167,7 @@ export function bashRuntime(namespace: string, change: Partial<Runtime["spec"]> 
   };
 }
 
-export function bashRun(namespace: string, name: string, script: string, change: Partial<Run["spec"]> = {}): Run {
+export function bashRun(namespace: string, name: string, script: string, change: Partial<Run["spec"]> = {}): New<Run> {
   return {
     apiVersion: "kruntimes.io/v1alpha1",
     kind: "Run",
@@ -175,7 +177,7 @@ export function bashRun(namespace: string, name: string, script: string, change:
 }
 
 /** Creates a Runtime and waits until its Pods are ready. */
-export async function readyRuntime(client: Client, runtime: Runtime): Promise<readonly Pod[]> {
+export async function readyRuntime(client: Client, runtime: New<Runtime>): Promise<readonly Pod[]> {
   await client.of(runtimes).create(runtime);
   return readyPods(client, runtime.metadata.namespace ?? "", runtime.metadata.name, runtime.spec.replicas ?? 1);
 }
@@ -193,7 +195,7 @@ export async function podsOf(client: Client, namespace: string, runtime: string)
 }
 
 /** Resolves with the Run when it has ended, however it did. A test that fails shows status and output of those without success. */
-export async function finished(client: Client, { metadata }: Run, ms?: number): Promise<Run> {
+export async function finished(client: Client, { metadata }: New<Run>, ms?: number): Promise<Run> {
   const run = await until(client, runs, metadata, ({ status }) => status?.completionTime !== undefined, ms);
   if (run.status?.phase === "Succeeded" || expect.getState().currentTestName === undefined) return run;
   // Now: the namespace is gone when the test is over.

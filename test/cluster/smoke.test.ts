@@ -1,12 +1,14 @@
 /** The images work under a real kubelet, in a namespace that enforces the Pod Security Standard `restricted`. */
+
 import { expect, test } from "vitest";
+import type { New } from "#api/meta.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { adminClient, apply, image, kubectl, testNamespace, until } from "./support.ts";
 
 const secure = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
 
 /** An executor in an image of a user, brought there by the injector as in the Pods of a pool. */
-function executorPod(namespace: string, runtimeImage: string, interpreter: string): Pod {
+function executorPod(namespace: string, runtimeImage: string, interpreter: string): New<Pod> {
   const socketFile = "/run/kruntimes/executor.sock";
   const executor = { name: "kruntimes", mountPath: "/kruntimes" };
   return {

@@ -1,9 +1,10 @@
 /** What the tests of this folder share: the cluster with its clients and programs, namespaces of their own, waiting. */
+
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { text } from "node:stream/consumers";
 import { inject } from "vitest";
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
@@ -69,7 +70,7 @@ async function succeed(program: "kubectl" | "helm", args: readonly string[], opt
 }
 
 /** Applies objects or the text of a manifest, as a user would. */
-export function apply(what: string | readonly KubeObject[], namespace?: string): Promise<string> {
+export function apply(what: string | readonly New<KubeObject>[], namespace?: string): Promise<string> {
   const input = typeof what === "string" ? what : what.map((object) => JSON.stringify(object)).join("\n---\n");
   return kubectl(["apply", "-f", "-", ...(namespace === undefined ? [] : ["--namespace", namespace])], { input });
 }

@@ -58,7 +58,7 @@ test.concurrent("a workspace waits for a Pod, and is bound by the hash of its UI
   for (const name of names) await here.create(name);
   for (const name of names) {
     const { metadata, status } = await here.bound(name);
-    const pick = sorted[fnv1a32(metadata.uid ?? "") % sorted.length];
+    const pick = sorted[fnv1a32(metadata.uid) % sorted.length];
     expect(status).toMatchObject({
       runtime: "bash",
       boundPod: pick?.metadata.name,

@@ -147,7 +147,7 @@ test("files that cannot be removed at the start do not keep the agent from its w
   const remove = world.files.remove.bind(world.files);
   let isSick = true;
   world.files.remove = (path) =>
-    isSick && path.endsWith(old.metadata.uid ?? "") ? Promise.reject(new Error("input/output error")) : remove(path);
+    isSick && path.endsWith(old.metadata.uid) ? Promise.reject(new Error("input/output error")) : remove(path);
   world.start();
   await world.createRun("next");
   await world.assign("next");
@@ -178,7 +178,7 @@ test("a claim that is stored after its agent died is found by the next one, howe
   await world.files.makeDirectory(`/workspace/runs/${old.metadata.uid}`);
   const remove = world.files.remove.bind(world.files);
   world.files.remove = async (path) => {
-    if (path.endsWith(old.metadata.uid ?? "")) await sleep(world.clock, 5000);
+    if (path.endsWith(old.metadata.uid)) await sleep(world.clock, 5000);
     await remove(path);
   };
   world.start();

@@ -24,7 +24,7 @@ async function newWorld(): Promise<AgentWorld> {
     metadata: { name: "bash", namespace },
     spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
   });
-  made.runtimeUid = metadata.uid ?? "";
+  made.runtimeUid = metadata.uid;
   return made;
 }
 
@@ -81,7 +81,7 @@ test("what nobody refers to any more is removed; everything that somebody may st
   world = await newWorld();
   const living = await world.createRun("living");
   const consumer = await world.createRun("consumer", { artifactInputs: [{ ref: refOf("input"), path: "in" }] });
-  for (const uid of ["orphan", "kept", "input", living.metadata.uid ?? ""]) await stored(uid);
+  for (const uid of ["orphan", "kept", "input", living.metadata.uid]) await stored(uid);
   const flow = await workflowRun("flow", [refOf("kept")]);
   world.clock.advance(2 * hour);
   await stored("young");

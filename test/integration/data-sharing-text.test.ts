@@ -6,7 +6,6 @@ import { parse, parseAllDocuments } from "yaml";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
@@ -189,7 +188,7 @@ test("the Workflow of the text is the example, runs, and its status is as the te
   await cluster.create(workflowRuns, {
     metadata: { name: "ci", namespace },
     spec: { workflowRef: { name: "ci-data-sharing-demo" } },
-  } satisfies WorkflowRun);
+  });
   const { status } = await cluster.workflowFinished("ci");
   const build = status?.jobs?.build;
   const packaged = build?.steps?.find(({ name }) => name === "package");

@@ -1,6 +1,7 @@
 import { Agent, request } from "undici";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
+import type { New } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { systemMachine } from "#cli/system/machine.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
@@ -17,13 +18,13 @@ afterAll(() => cluster.stop());
 
 type FunctionMode = NonNullable<NonNullable<Run["spec"]["mode"]>["function"]>;
 
-function functionRun(name: string, inlinePath: string, inline: string, mode: Partial<FunctionMode> = {}): Run {
+function functionRun(name: string, inlinePath: string, inline: string, mode: Partial<FunctionMode> = {}): New<Run> {
   const handler = `${inlinePath.replace(/\.\w+$/, "")}.handle`;
   const spec = { runtime: "bash", source: { inline, inlinePath }, mode: { function: { handler, ...mode } } };
   return { metadata: { name, namespace }, spec };
 }
 
-async function deploy(run: Run): Promise<Run> {
+async function deploy(run: New<Run>): Promise<Run> {
   await cluster.create<Run>(runs, run);
   return cluster.until(
     runs,

@@ -67,7 +67,7 @@ test("when nothing happens nothing is written, whatever is there: ended, bound, 
     metadata: { name, namespace },
     spec: { runtime: "bash", source: { inline: "exit" }, ...more },
   });
-  const placed = { assignedPod: "p", assignedPodUID: pod.metadata.uid ?? "", assignmentEpoch: 1 };
+  const placed = { assignedPod: "p", assignedPodUID: pod.metadata.uid, assignmentEpoch: 1 };
   const claimed = { ...placed, attempt: 1, startTime: timestamp(clock.now()) };
   const ended = { phase: "Succeeded" as const, ...claimed, completionTime: timestamp(clock.now()) };
   const atWork = [

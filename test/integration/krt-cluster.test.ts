@@ -225,7 +225,7 @@ test("a name may have its kind before it, and a word that is a kind is told as o
   expect(row).toBe("run.kruntimes.io/called");
   expect((await krt("get", row ?? "")).out).toMatch(/^called +bash +Succeeded/m);
   expect((await krt("logs", "run.kruntimes.io/called")).out).toBe("said\n");
-  expect(await krt("get", "runs")).toMatchObject({
+  expect(await krt("describe", "runs")).toMatchObject({
     code: 5,
     err: "krt: there is no Run runs in namespace default\n     `krt list` lists Runs; a name stands without its kind.\n",
   });

@@ -5,6 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { stringify } from "yaml";
+import { causes } from "#api/causes.ts";
+import { statusOf } from "#extension-api/logs/errors.ts";
+import { PodGoneError } from "#extension-api/logs/ports.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
 /** What the server answers to everything, per test: a Status, or the text of who is between. */
@@ -93,6 +96,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
         reason: "Forbidden",
         message:
           'admission webhook "run-in-workspace.kruntimes.io" denied the request: runs.kruntimes.io "a" is forbidden: user "ann" may not use PersistentWorkspace reports in namespace team; it takes the verb "use" on persistentworkspaces/use',
+        details: causes({ WorkspaceForbidden: "team/reports" }),
       },
     },
     code: 5,
@@ -126,6 +130,10 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       status: {
         reason: "ServiceUnavailable",
         message: "the log of Pod bash-1 cannot be read now: dial tcp 10.0.0.7:10250: connect: no route to host",
+        details: causes({
+          PodLogUnreadable: "bash-1",
+          NodeAnswer: "dial tcp 10.0.0.7:10250: connect: no route to host",
+        }),
       },
     },
     code: 4,
@@ -135,7 +143,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
     args: ["logs", "hello"],
     answer: {
       code: 409,
-      status: { reason: "Conflict", message: "Pod bash-1 does not exist any more, and its log went with it" },
+      status: statusOf(new PodGoneError("bash-1")),
     },
     code: 5,
     want: "krt: the log of Run hello is gone with its Pod bash-1: nothing brings it back\n     `krt describe hello -n team` tells how the Run ended. What has to outlive a Pod belongs into an artifact.\n",
@@ -169,7 +177,10 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
   },
   "a log of a Run that is deleted": {
     args: ["logs", "hello"],
-    answer: { code: 404, status: { reason: "NotFound", message: "Run hello was deleted" } },
+    answer: {
+      code: 404,
+      status: { reason: "NotFound", message: "Run hello was deleted", details: causes({ RunDeleted: "hello" }) },
+    },
     code: 5,
     want: "krt: Run hello was deleted\n     What is deleted has no log.\n",
   },

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { namespaces, persistentVolumeClaims, pods, replicaSets } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
@@ -191,7 +191,7 @@ test("two Runtimes on one claim do not touch each other's files, also when an ag
 
 test("a namespace with everything in it works, and goes when it is deleted", async () => {
   const where = "team-a";
-  const place = <T extends KubeObject>(object: T): T => ({
+  const place = <T extends New<KubeObject>>(object: T): T => ({
     ...object,
     metadata: { ...object.metadata, namespace: where },
   });

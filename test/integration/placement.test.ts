@@ -41,7 +41,7 @@ const bound = (pod: Pod) => ({
   phase: "Bound" as const,
   runtime: "bash",
   boundPod: pod.metadata.name,
-  boundPodUID: pod.metadata.uid ?? "",
+  boundPodUID: pod.metadata.uid,
 });
 
 const states: Record<string, State> = {

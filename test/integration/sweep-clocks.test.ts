@@ -80,7 +80,7 @@ test.each(Object.entries(skews))(
         spec: { runtime: "bash", source, artifactInputs: inputs.map((ref) => ({ ref, path: "in" })) },
       });
     const living = await make("living");
-    await put(living.metadata.uid ?? "");
+    await put(living.metadata.uid);
     await make("consumer", [await put("input")]);
     const jobs = { build: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } };
     const flow = await client.of(workflowRuns).create({ metadata: { name: "flow", namespace }, spec: { jobs } });
@@ -94,7 +94,7 @@ test.each(Object.entries(skews))(
       const of = {
         namespace,
         pod: `p-${n}`,
-        runtime: { name: "bash", uid: runtime.metadata.uid ?? "" },
+        runtime: { name: "bash", uid: runtime.metadata.uid },
         intervalMs: hour,
       };
       const counting: ArtifactStore = {
@@ -113,7 +113,7 @@ test.each(Object.entries(skews))(
         ending.signal,
       );
     }
-    const wanted = [living.metadata.uid ?? "", "input", "recorded"].sort();
+    const wanted = [living.metadata.uid, "input", "recorded"].sort();
     for (let n = 0; n < 48; n++) {
       await pass(hour);
       expect((await left()).filter((uid) => uid !== "orphan")).toEqual(wanted);

@@ -86,7 +86,7 @@ class Episode {
       for (const job of Object.values(status?.jobs ?? {})) add(Object.values(job.artifacts ?? {}));
     }
     for (const { metadata, spec, status } of await this.#list(runs)) {
-      found.add(metadata.uid ?? "");
+      found.add(metadata.uid);
       add(status?.artifactRefs ?? []);
       if (!isTerminal(status?.phase)) add((spec.artifactInputs ?? []).map(({ ref }) => ref));
     }
@@ -131,7 +131,7 @@ class Episode {
     const store = this.store(0.03);
     const run = await orNothing(client.of(runs).get({ name, namespace }));
     if (run === undefined || isTerminal(run.status?.phase)) return true;
-    const { uid = "" } = run.metadata;
+    const { uid } = run.metadata;
     for (const { ref } of run.spec.artifactInputs ?? []) {
       const opened = await store.open(ref).catch(unlessKilled);
       if (opened !== undefined) await opened.close();

@@ -1,9 +1,10 @@
 /** The volume of a Runtime's workspace on a local cluster: what it has, and what it refuses. */
+
 import { existsSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findCondition } from "#api/conditions.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import type { Condition } from "#api/meta.ts";
+import type { Condition, New } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { events, persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
@@ -17,7 +18,7 @@ afterAll(() => cluster.stop());
 const degraded = ({ status }: Runtime) => findCondition(status?.conditions as Condition[] | undefined, "Degraded");
 
 /** A Runtime without an artifact store. */
-const withWorkspace = (name: string, workspace: NonNullable<Runtime["spec"]["workspace"]>): Runtime => {
+const withWorkspace = (name: string, workspace: NonNullable<Runtime["spec"]["workspace"]>): New<Runtime> => {
   const { artifactStore: _, ...spec } = bashRuntime().spec;
   return { metadata: { name, namespace }, spec: { ...spec, workspace } };
 };

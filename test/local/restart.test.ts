@@ -44,7 +44,7 @@ async function up(): Promise<{ client: Client; close(): Promise<void> }> {
 /** One line for each start of a program that really happened. */
 const script = () => `echo "$KRUNTIME_RUN_UID $KRUNTIME_ATTEMPT" >> ${starts}\nsleep 0.2\n`;
 
-function work(n: number): WorkflowRun {
+function work(n: number) {
   const step = (name: string, more = "") => ({ name, run: `${script()}${more}` });
   return workflowRun(`w-${n}`, {
     build: { "runs-on": "bash", steps: [step("one", "echo x > file\n"), step("two", "grep x file\n"), step("three")] },

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
+import type { New } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import { openDatabase } from "#apiserver/sqlite/database.ts";
 import { createSqliteStorage } from "#apiserver/sqlite/sqlite-storage.ts";
@@ -87,7 +88,7 @@ test("a cluster with 10,000 Runs starts, is listed while others write, and stays
   let writing = true;
   let writes = 0;
   const load = (async () => {
-    const run: Run = {
+    const run: New<Run> = {
       metadata: { name: "", namespace: "default" },
       spec: { runtime: "none", source: { inline: "true" } },
     };

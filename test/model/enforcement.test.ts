@@ -1,8 +1,9 @@
 /** The embedded API server, with the definitions as they are generated, against the charts: writes that really arrive. */
+
 import { beforeEach, expect, describe as group, test } from "vitest";
 import { workspacePhases } from "#api/kinds/persistent-workspace.ts";
 import { workflowActionPhases } from "#api/kinds/workflow-action.ts";
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { runPhases } from "#api/run-phases.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
@@ -120,13 +121,16 @@ group.each(kinds)("$chart", (kind) => {
   });
 
   test("what is created is Pending, whatever it says of itself", async () => {
-    const made = await api().create({ metadata: ref, spec: kind.spec, status: { phase: "Running" } } as Subject);
+    const made = await api().create({ metadata: ref, spec: kind.spec, status: { phase: "Running" } } as New<Subject>);
     expect(made.status).toEqual({ phase: "Pending" });
   });
 
   test("the first write to what was just created goes where the chart goes from its beginning", async () => {
     for (const [index, to] of phases.entries()) {
-      const made = await api().create({ metadata: { name: `new-${index}`, namespace }, spec: kind.spec } as Subject);
+      const made = await api().create({
+        metadata: { name: `new-${index}`, namespace },
+        spec: kind.spec,
+      } as New<Subject>);
       expect(await answer(api().update({ ...made, status: { phase: to } } as Subject, "status")), to).toBe(
         admits("Pending", to),
       );
@@ -141,7 +145,7 @@ group.each(kinds)("$chart", (kind) => {
   });
 
   test("a write of the object itself leaves the status alone", async () => {
-    const made = await api().create({ metadata: ref, spec: kind.spec } as Subject);
+    const made = await api().create({ metadata: ref, spec: kind.spec } as New<Subject>);
     const updated = await api().update({ ...made, status: { phase: "Running" } } as Subject);
     expect(updated.status).toEqual({ phase: "Pending" });
   });

@@ -73,7 +73,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   );
   const system = await world.user.of(namespaces).get({ name: "kube-system" });
   await world.user.of(namespaces).create({ metadata: { name: namespace } });
-  const components = new Components(world, node, system.metadata.uid ?? "", defect);
+  const components = new Components(world, node, system.metadata.uid, defect);
   const disturbances = new Disturbances(world, node);
   const workload = new Workload(world, deeds);
   const operations = new Operations(world, deeds);

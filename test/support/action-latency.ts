@@ -1,5 +1,7 @@
 /** How long a WorkflowAction takes from its creation to its answer, beside what one bare status write takes in the same minute. */
+
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { New } from "#api/meta.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { withStatus } from "#api/status.ts";
 import type { Client } from "#kube/resource.ts";
@@ -107,7 +109,7 @@ export class ActionBench {
     return { running, floorMs, p50Ms, p95Ms: at(times, 0.95), ratio: p50Ms / floorMs };
   }
 
-  #run(name: string): WorkflowRun {
+  #run(name: string): New<WorkflowRun> {
     const steps = [{ name: "wait", run: "true" }];
     return { metadata: { name, namespace: this.#namespace }, spec: { jobs: { a: { "runs-on": "none", steps } } } };
   }

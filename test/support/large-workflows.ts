@@ -46,7 +46,7 @@ export const largeWorkflows: Readonly<Record<string, LargeWorkflow>> = {
 };
 
 export const runtime: Runtime = {
-  metadata: { name: "bash", namespace: "default" },
+  metadata: { uid: "uid", name: "bash", namespace: "default" },
   spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
 };
 

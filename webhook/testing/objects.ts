@@ -2,7 +2,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { apiVersion, labels } from "#api/labels.ts";
-import type { ObjectMeta } from "#api/meta.ts";
+import type { NewMeta } from "#api/meta.ts";
 import { finish } from "#api/work.ts";
 import type { Lookups } from "../lookups.ts";
 
@@ -26,7 +26,7 @@ export interface Child {
 }
 
 /** Metadata of a child as the workflow controller writes it, but for what is given. */
-export function childMeta(name: string, child: Child = {}): ObjectMeta {
+export function childMeta(name: string, child: Child = {}): NewMeta {
   const { ownerUid = "w-uid" } = child;
   const uidLabel = "uidLabel" in child ? child.uidLabel : ownerUid;
   const job = "job" in child ? child.job : "build";
@@ -49,16 +49,20 @@ export function childMeta(name: string, child: Child = {}): ObjectMeta {
   };
 }
 
-export const run = (metadata: ObjectMeta, runtime = "bash"): Run => ({
-  metadata,
+export const run = (metadata: NewMeta, runtime = "bash"): Run => ({
+  metadata: { uid: "uid", ...metadata },
   spec: { runtime, source: { inline: "true" }, workspace: { name: "shared" } },
 });
 
 export const workspace = (
-  metadata: ObjectMeta,
+  metadata: NewMeta,
   change: Partial<PersistentWorkspace> = {},
   runtime = "bash",
-): PersistentWorkspace => ({ ...change, metadata, spec: { runtime, mode: "RuntimePodLocal" } });
+): PersistentWorkspace => ({
+  ...change,
+  metadata: { uid: "uid", ...metadata },
+  spec: { runtime, mode: "RuntimePodLocal" },
+});
 
 const never = (what: string) => async (): Promise<never> => {
   throw new Error(`nobody should ask for ${what}`);

@@ -10,7 +10,7 @@ const home = '"$HOME/.github"';
 
 /** Once for the job: variables of the runner, beside those that the agent gives every step. */
 const runner = `GH=$HOME/.github; mkdir -p "$GH/temp" "$GH/tools"; echo "{}" > "$GH/event.json"; touch "$GITHUB_PATH"
-printf '%s\\n' GITHUB_ACTIONS=true RUNNER_OS=Linux "RUNNER_WORKSPACE=$PWD" "RUNNER_TEMP=$GH/temp" "RUNNER_TOOL_CACHE=$GH/tools" \\
+printf '%s\\n' GITHUB_ACTIONS=true RUNNER_OS=Linux "GITHUB_JOB=$JOB" "RUNNER_WORKSPACE=$PWD" "RUNNER_TEMP=$GH/temp" "RUNNER_TOOL_CACHE=$GH/tools" \\
   "GITHUB_EVENT_PATH=$GH/event.json" "GITHUB_STATE=$GH/state" >> "$GITHUB_ENV"
 `;
 

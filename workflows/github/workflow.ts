@@ -139,7 +139,7 @@ export function translateWorkflow(
     );
     // What an action leaves for the end of the job comes in the order in which it leaves on GitHub: the last one first.
     const all: PlacedStep[] = [
-      { path, step: { name: "set-up-job" } },
+      { path, step: { name: "set-up-job", env: { JOB: id } } },
       ...done.flatMap((one) => one.steps),
       ...done.flatMap((one) => one.after).reverse(),
     ];

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
+import { withUid } from "#kube/testing/with-uid.ts";
 import { childRun } from "../child-run.ts";
 import { compileWorkflow } from "../compile-workflow.ts";
 import { evaluateTemplate } from "../expressions/evaluate.ts";
@@ -32,7 +33,7 @@ function runOf(shell: Shell, run: string, value: string): Run {
   const place = { job: "j", runtime: "r", jobAttempt: 1, workspace: "ws", language: "other" as const };
   const child = childRun({ owner, step, values: { ...values, env }, env, ...place });
   if (!child.ok) throw new Error(child.message);
-  return child.run;
+  return withUid(child.run);
 }
 
 /** Starts the script as the executor does: it is executable, and its first line names its program. */

@@ -59,7 +59,7 @@ test("a run that is deleted, and another of its name: a pinned action is not for
     isStatusWrite(request, "workflowactions") ? { kind: "internal" } : undefined;
   world.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { delayMs: 2000 } : undefined;
-  await world.create("ci", "Stop", { workflowRef: { name: "ci", uid: old.metadata.uid ?? "" } }, { name: "pinned" });
+  await world.create("ci", "Stop", { workflowRef: { name: "ci", uid: old.metadata.uid } }, { name: "pinned" });
   await world.create("ci", "Suspend", {}, { name: "by-name" });
   await world.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
   await world.run("ci", chain);

@@ -39,7 +39,7 @@ export function createActionDesk(deps: ControllerDeps, informers: Informers): Ac
   const answering = createAnswering(deps, informers);
   /** By UID of the run: UIDs of actions that were answered, or are gone, as a live read has shown. */
   const told = new Map<string, Set<string>>();
-  const toldOf = (run: WorkflowRun) => told.get(run.metadata.uid ?? "") ?? new Set<string>();
+  const toldOf = (run: WorkflowRun) => told.get(run.metadata.uid) ?? new Set<string>();
 
   /** Actions that the cache holds for pending and the status does not record. */
   function cached(run: WorkflowRun): WorkflowAction[] {
@@ -47,7 +47,7 @@ export function createActionDesk(deps: ControllerDeps, informers: Informers): Ac
     const isOpen = (action: WorkflowAction) =>
       (action.status?.phase ?? "Pending") === "Pending" &&
       action.metadata.deletionTimestamp === undefined &&
-      !recorded.has(action.metadata.uid ?? "") &&
+      !recorded.has(action.metadata.uid) &&
       whyNotFound(action, run) === undefined;
     return informers.workflowActions.byIndex("target", keyOf(run)).filter(isOpen);
   }
@@ -61,7 +61,7 @@ export function createActionDesk(deps: ControllerDeps, informers: Informers): Ac
 
   return {
     isBusy: (run) => (run.status?.appliedActions?.length ?? 0) > 0 || cached(run).length > 0,
-    waiting: (run) => cached(run).map(({ metadata }) => metadata.uid ?? ""),
+    waiting: (run) => cached(run).map(({ metadata }) => metadata.uid),
     async read(run) {
       const recorded = run.status?.appliedActions ?? [];
       const done = toldOf(run);
@@ -71,7 +71,7 @@ export function createActionDesk(deps: ControllerDeps, informers: Informers): Ac
       const pending: WorkflowAction[] = [];
       for (const { metadata } of inOrder(cached(run)).slice(0, room)) {
         // An action is applied once, for ever: that it is pending is not left to a cache.
-        const live = await answering.find({ uid: metadata.uid ?? "", name: metadata.name }, namespace);
+        const live = await answering.find({ uid: metadata.uid, name: metadata.name }, namespace);
         if (live !== undefined && (live.status?.phase ?? "Pending") === "Pending") pending.push(live);
       }
       return { pending, told: recorded.map(({ uid }) => uid).filter((uid) => done.has(uid)) };
@@ -86,7 +86,7 @@ export function createActionDesk(deps: ControllerDeps, informers: Informers): Ac
         if (live !== undefined && (live.status?.phase ?? "Pending") === "Pending") open.push({ answer, live });
         else done.add(answer.uid);
       }
-      told.set(run.metadata.uid ?? "", done);
+      told.set(run.metadata.uid, done);
       const acted = open.findLast(({ answer }) => answer.outcome === "Succeeded");
       if (acted !== undefined) await actor(run, acted.live);
       for (const { answer, live } of open) {

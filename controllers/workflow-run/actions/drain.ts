@@ -48,7 +48,7 @@ export function drain(
     if (action.spec.action === "Retry" && current.hasTag("terminal") && !hasEnded(context.run.status?.phase)) break;
     const verdict = apply(action, { ...context, snapshot: current });
     const answer: AppliedAction = {
-      uid: action.metadata.uid ?? "",
+      uid: action.metadata.uid,
       name: action.metadata.name,
       action: action.spec.action,
       at: timestamp(context.now),

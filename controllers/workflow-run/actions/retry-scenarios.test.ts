@@ -339,7 +339,7 @@ test("a run as an earlier version has left it goes on", async () => {
 
 test("a run that is gone is not found, also when another one has its name and the action the uid of the first", async () => {
   const first = await world.run("ci", { a: job(["one"]) });
-  const workflowRef = { name: "ci", uid: first.metadata.uid ?? "" };
+  const workflowRef = { name: "ci", uid: first.metadata.uid };
   await world.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
   await world.plane.settle();
   expect(await world.ask("ci", "Retry", { workflowRef })).toMatchObject({

@@ -80,7 +80,7 @@ test("no WorkflowRun of that name, and one of another uid, are not found", async
   expect(other).toMatchObject({ phase: "Failed", reason: "WorkflowNotFound" });
   expect(other.message).toMatch(/has the uid .*, not other/);
   expect(await world.status("ci")).toMatchObject({ phase: "Running" });
-  expect(await world.ask("ci", "Stop", { workflowRef: { name: "ci", uid: metadata.uid ?? "" } })).toMatchObject({
+  expect(await world.ask("ci", "Stop", { workflowRef: { name: "ci", uid: metadata.uid } })).toMatchObject({
     phase: "Succeeded",
   });
 });

@@ -9,7 +9,7 @@ export const sightingDelayMs = 1000;
 
 /** When this process first saw it, milliseconds since the epoch. */
 export const firstSeen = ({ seen, now }: JobContext, { metadata }: KubeObject): number =>
-  seen.sightings.get(metadata.uid ?? "") ?? now;
+  seen.sightings.get(metadata.uid) ?? now;
 
 interface Ordered<Name, Cancel> {
   readonly kind: string;

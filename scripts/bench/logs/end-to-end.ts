@@ -1,7 +1,9 @@
 /** A Pod that prints as fast as it can, and a client that follows it through the API server; on whatever cluster a kubeconfig names. */
+
 import { randomBytes } from "node:crypto";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
+import type { New } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { createLogs, fromStart } from "#client/logs/logs.ts";
 import { namespaces, type Pod, pods } from "#kube/builtin.ts";
@@ -64,7 +66,7 @@ export class EndToEnd implements AsyncDisposable {
     const metadata = { name: namespace, labels: { "kruntimes.io/test": "true" } };
     await bench.#client.of(namespaces).create({ apiVersion: "v1", kind: "Namespace", metadata });
     const container = { name: "runtime", image, imagePullPolicy: "IfNotPresent" };
-    const runtime: Runtime = {
+    const runtime: New<Runtime> = {
       apiVersion: "kruntimes.io/v1alpha1",
       kind: "Runtime",
       metadata: { name: "bench", namespace },

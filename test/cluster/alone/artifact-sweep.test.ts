@@ -70,7 +70,7 @@ test("what belongs to a Run, a WorkflowRun or a Run that waits for it stays, swe
   const made = status?.jobs?.make?.artifacts?.file;
   if (made === undefined) throw new Error("the job has made nothing");
   const uidOf = async (job: string) =>
-    (await client.of(runs).get(ref(status?.jobs?.[job]?.steps?.[0]?.runName ?? ""))).metadata.uid ?? "";
+    (await client.of(runs).get(ref(status?.jobs?.[job]?.steps?.[0]?.runName ?? ""))).metadata.uid;
   const [makeUid, takeUid] = [await uidOf("make"), await uidOf("take")];
   // It never finds room, so it is not over, and may still read its input.
   await client.of(runs).create(

@@ -1,7 +1,8 @@
 /** Runs and workflows under every fault once, in a random order. */
+
 import { randomInt } from "node:crypto";
 import { expect, vi } from "vitest";
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
 import type { ResourceType } from "#kube/resource.ts";
@@ -69,7 +70,7 @@ async function disturbedWork(
   { runCount, workflowCount, isLong }: Size,
 ): Promise<string[]> {
   const client = adminClient();
-  const create = <T extends KubeObject>(resource: ResourceType<T>, object: T) =>
+  const create = <T extends KubeObject>(resource: ResourceType<T>, object: New<NoInfer<T>>) =>
     vi.waitFor(async () => {
       await client
         .of(resource)

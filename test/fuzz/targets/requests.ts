@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { kinds } from "#api/crd/kinds.ts";
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { configMaps, pods, replicaSets } from "#kube/builtin.ts";
@@ -17,7 +17,7 @@ import { defineTarget } from "../target.ts";
 
 interface Stored {
   readonly resource: Pick<ResourceType<KubeObject>, "group" | "version" | "plural" | "namespaced">;
-  readonly object: KubeObject;
+  readonly object: New<KubeObject>;
 }
 
 const metadata = { name: "x", namespace: "default", labels: { app: "web" } };
@@ -26,14 +26,14 @@ const podSpec = {
 };
 const selector = { matchLabels: { app: "web" } };
 const builtin: readonly Stored[] = [
-  { resource: configMaps, object: { metadata, data: { a: "1" }, binaryData: { b: "AQ==" } } as KubeObject },
-  { resource: pods, object: { metadata, spec: podSpec, status: { phase: "Pending" } } as KubeObject },
+  { resource: configMaps, object: { metadata, data: { a: "1" }, binaryData: { b: "AQ==" } } as New<KubeObject> },
+  { resource: pods, object: { metadata, spec: podSpec, status: { phase: "Pending" } } as New<KubeObject> },
   {
     resource: replicaSets,
     object: {
       metadata,
       spec: { replicas: 1, selector, template: { metadata: { labels: selector.matchLabels }, spec: podSpec } },
-    } as KubeObject,
+    } as New<KubeObject>,
   },
 ];
 const custom = exampleObjects.flatMap((object): Stored[] => {

@@ -17,7 +17,7 @@ const actions = [
 
 /** Whether the compiler ever gets to see a spec. */
 const isAllowed = (kind: "Workflow" | "Action", spec: unknown): boolean =>
-  isValid(kind, spec) && validateCreate(kind, { metadata: { name: "a" }, ...{ spec } }).length === 0;
+  isValid(kind, spec) && validateCreate(kind, { metadata: { uid: "uid", name: "a" }, ...{ spec } }).length === 0;
 
 export const workflowSpecs = (compile: typeof compileWorkflow = compileWorkflow) =>
   defineTarget({

@@ -5,7 +5,7 @@ import { parseAllDocuments } from "yaml";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import { actions, persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { createLogs, fromStart, type LogItem } from "#client/logs/logs.ts";
 import { apiVersionOf, type Pod, persistentVolumeClaims, pods } from "#kube/builtin.ts";
@@ -26,7 +26,7 @@ export const claim = {
   spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
 };
 
-export function bashRuntime(change: Partial<Runtime["spec"]> = {}, name = "bash"): Runtime {
+export function bashRuntime(change: Partial<Runtime["spec"]> = {}, name = "bash"): New<Runtime> {
   return {
     metadata: { name, namespace },
     spec: {
@@ -39,11 +39,11 @@ export function bashRuntime(change: Partial<Runtime["spec"]> = {}, name = "bash"
   };
 }
 
-export function bashRun(name: string, script: string, change: Partial<Run["spec"]> = {}): Run {
+export function bashRun(name: string, script: string, change: Partial<Run["spec"]> = {}): New<Run> {
   return { metadata: { name, namespace }, spec: { runtime: "bash", source: { inline: script }, ...change } };
 }
 
-export function workflowRun(name: string, jobs: NonNullable<WorkflowRun["spec"]["jobs"]>): WorkflowRun {
+export function workflowRun(name: string, jobs: NonNullable<WorkflowRun["spec"]["jobs"]>): New<WorkflowRun> {
   return { metadata: { name, namespace }, spec: { jobs } };
 }
 
@@ -91,7 +91,7 @@ export class TestCluster {
     await rm(this.directory, { recursive: true, force: true });
   }
 
-  create<T extends KubeObject>(resource: ResourceType<T>, object: T): Promise<T> {
+  create<T extends KubeObject>(resource: ResourceType<T>, object: New<NoInfer<T>>): Promise<T> {
     return this.client.of(resource).create(object);
   }
 

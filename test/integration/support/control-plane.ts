@@ -1,5 +1,5 @@
 import { setImmediate as turn } from "node:timers/promises";
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { type AdmissionRule, type ApiServer, createApiServer } from "#apiserver/index.ts";
 import { type ControllerDeps, createInformers, type Informers, startInformers } from "#controllers/informers.ts";
@@ -77,7 +77,7 @@ export class ControlPlane {
   /** Creates an object with a status, moved there as the transition rules allow. */
   async create<T extends KubeObject & { status?: object }>(
     resource: ResourceType<T>,
-    object: T,
+    object: New<NoInfer<T>>,
     ...statuses: readonly NonNullable<T["status"]>[]
   ): Promise<T> {
     let made = await this.client.of(resource).create(object);

@@ -117,7 +117,7 @@ export class World {
       phase: "Bound",
       runtime: "bash",
       boundPod: pod.metadata.name,
-      boundPodUID: pod.metadata.uid ?? "",
+      boundPodUID: pod.metadata.uid,
       path: `/workspace/persistent/${name}`,
     });
   }

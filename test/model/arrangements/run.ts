@@ -78,7 +78,7 @@ class RunStage implements Stage {
   }
 
   startAgent(): void {
-    const { name: podName, uid = "" } = this.pod.metadata;
+    const { name: podName, uid } = this.pod.metadata;
     this.world.identity = { name: podName, uid };
     this.world.start();
   }
@@ -109,7 +109,7 @@ class RunStage implements Stage {
   /** A command of the session is under way until {@link runProgram}. */
   async command(): Promise<void> {
     const { metadata } = await this.world.run(name);
-    const service = beginCommand(this.world, metadata.uid ?? "");
+    const service = beginCommand(this.world, metadata.uid);
     await this.until(() => service.busy > 0);
   }
 

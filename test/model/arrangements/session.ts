@@ -34,7 +34,7 @@ class SessionStage implements Stage {
   /** A command is under way, and the end in good order is asked for. */
   async drain(): Promise<void> {
     const { metadata } = await this.world.run(name);
-    const service = beginCommand(this.world, metadata.uid ?? "");
+    const service = beginCommand(this.world, metadata.uid);
     await this.until(() => service.busy > 0);
     const termination = { mode: "Drain", message };
     await this.world.client.of(runs).patch({ name, namespace }, { spec: { termination } });

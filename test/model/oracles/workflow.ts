@@ -97,7 +97,8 @@ const allEndedWell = (before: Status) => stepsOf(before).every(endedWell);
 const endedBadly = (before: Status) => stepsOf(before).some(isBad) && stepsOf(before).every(hasEnded);
 const attemptsOf = (job: Status) => (job.attempts ?? []) as readonly { readonly number: number }[];
 
-const isAsked = (job: Status) => ["TimedOut", "Stopped", "Terminated", "InstanceFailed"].includes(String(job.reason));
+const isAsked = (job: Status) =>
+  ["TimedOut", "Stopped", "Terminated", "InstanceFailed", "Superseded"].includes(String(job.reason));
 
 /** A failed attempt; what was cancelled from above is none. */
 const mayRepeat = (before: Status) => !isAsked(before) && !stepsOf(before).some(isActive);

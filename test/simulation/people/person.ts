@@ -1,4 +1,4 @@
-import type { KubeObject } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isConflict, isNotFound, StatusError } from "#kube/transport.ts";
 import type { Dice } from "../dice.ts";
@@ -20,7 +20,7 @@ export class Person {
     return `${prefix}-${++this.#count}`;
   }
 
-  async create<T extends KubeObject>(kind: ResourceType<T>, object: T): Promise<void> {
+  async create<T extends KubeObject>(kind: ResourceType<T>, object: New<NoInfer<T>>): Promise<void> {
     const of = kind.kind === "WorkflowAction" ? ` ${JSON.stringify("spec" in object ? object.spec : {})}` : "";
     await this.#tried(`creates ${kind.kind} ${object.metadata.name}${of}`, async () => {
       await this.world.user.of(kind).create({ ...object, metadata: { ...object.metadata, namespace } });

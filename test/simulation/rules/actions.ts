@@ -76,14 +76,14 @@ export function actionRules(world: World, report: Report): Rule {
 
   function checkAction(action: WorkflowAction, old: WorkflowAction | undefined): void {
     const { metadata, spec, status } = action;
-    asked.set(metadata.uid ?? "", action);
+    asked.set(metadata.uid, action);
     const before = old?.status?.phase ?? "Pending";
     if (before !== "Pending" && !equalJson(old?.status, status))
       report("an answer stays", `WorkflowAction ${metadata.name}`, JSON.stringify([old?.status, status]));
     if (status === undefined || status.phase === "Pending" || before !== "Pending") return;
     const { phase, reason = "" } = status;
     const subject = `WorkflowAction ${metadata.name} (${spec.action})`;
-    const record = records.get(metadata.uid ?? "");
+    const record = records.get(metadata.uid);
     const flow = world.object(workflowRuns, spec.workflowRef.name);
     const isTarget = flow !== undefined && (spec.workflowRef.uid ?? flow.metadata.uid) === flow.metadata.uid;
     // With its target the record of it is gone.

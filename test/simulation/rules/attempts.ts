@@ -56,7 +56,7 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
   function checkMove(run: Run, old: Run | undefined): void {
     const { status, metadata } = run;
     const subject = `Run ${metadata.name}`;
-    const { uid = "" } = metadata;
+    const { uid } = metadata;
     const before = old?.status ?? { phase: "Pending" as const };
     if (status === undefined) return;
     if ((status.attempt ?? 0) > (before.attempt ?? 0)) {

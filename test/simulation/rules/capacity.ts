@@ -18,7 +18,7 @@ export function capacityRules(world: World, report: Report): Rule {
   const posthumous = new Set<string>();
 
   function book(run: Run, gone: boolean): void {
-    const { uid = "" } = run.metadata;
+    const { uid } = run.metadata;
     const { phase, assignedPodUID } = run.status ?? {};
     const now = !gone && (phase === "Scheduled" || phase === "Running") ? assignedPodUID : undefined;
     const before = podOf.get(uid);

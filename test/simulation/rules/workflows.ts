@@ -18,8 +18,8 @@ export function workflowRules(world: World, report: Report): Rule {
   const recorded = new Map<string, Set<string>>();
 
   function record({ metadata, status }: WorkflowRun): void {
-    const names = recorded.get(metadata.uid ?? "") ?? new Set();
-    recorded.set(metadata.uid ?? "", names);
+    const names = recorded.get(metadata.uid) ?? new Set();
+    recorded.set(metadata.uid, names);
     for (const { workflowRunName, steps = [] } of Object.values(status?.jobs ?? {})) {
       const runNames = steps.flatMap((step) => [step.runName, ...(step.steps ?? []).map(({ runName }) => runName)]);
       for (const name of [workflowRunName, ...runNames]) if (name !== undefined) names.add(name);

@@ -90,7 +90,7 @@ export function workspaceRules(world: World, report: Report): Rule {
   async function checkInputs(pod: PodFacts, run: Run, attempt: number, subject: string): Promise<void> {
     const workspace = run.spec.workspace?.name;
     const layout = runLayout(pod.files.root, {
-      runUid: run.metadata.uid ?? "",
+      runUid: run.metadata.uid,
       attempt,
       ...(workspace === undefined ? {} : { workspace }),
     });
@@ -104,7 +104,7 @@ export function workspaceRules(world: World, report: Report): Rule {
   }
 
   function checkChange({ metadata, status }: PersistentWorkspace, type: Change["type"]): void {
-    const { uid = "", name, deletionTimestamp, finalizers = [] } = metadata;
+    const { uid, name, deletionTimestamp, finalizers = [] } = metadata;
     const subject = `PersistentWorkspace ${name}`;
     if (status?.boundPodUID !== undefined) boundTo.set(uid, status.boundPodUID);
     if (type === "DELETED") return;

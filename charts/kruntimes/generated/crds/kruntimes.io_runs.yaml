@@ -222,6 +222,24 @@ spec:
                           pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                           minLength: 1
                           maxLength: 4096
+                        shared:
+                          description: Such Runs of one workspace hand each other variables and masks. What they leave running lives until the workspace has a TTL, or goes.
+                          type: object
+                          properties:
+                            ownEnv:
+                              description: Names in `env` that win over what earlier Runs handed on.
+                              type: array
+                              maxItems: 512
+                              x-kubernetes-list-type: atomic
+                              items:
+                                type: string
+                                maxLength: 256
+                            maskedSecret:
+                              description: A Secret whose values are masked, should the Runtime list it.
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
                         workingDir:
                           description: Where the program starts, from the directory of the Run.
                           type: string

@@ -1,50 +1,48 @@
-/** What the steps of a job hand each other by files, as on a runner of GitHub Actions. */
+/** What Runs with `shared` hand each other by files, as on a runner of GitHub Actions. */
 import { isReservedVariable } from "#api/environment.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { annotations, labels } from "#api/labels.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { parseOutputs } from "#runtime/outputs/parse.ts";
 
-/** The files of the job say something that cannot be done. No later step runs without the variables that it counts on. */
-export class StepFileError extends Error {
-  override readonly name = "StepFileError";
+/** The files say something that cannot be done. No later Run begins without the variables that it counts on. */
+export class SharedFileError extends Error {
+  override readonly name = "SharedFileError";
 }
 
 /** Within what Linux takes for one variable and for all (execve(2)). */
 const limits = { keys: 1024, valueBytes: 120 * 1024, totalBytes: 1024 * 1024 };
 
-export type StepVariables = Pick<ExecuteRequest, "env" | "platformEnv" | "pathPrefix">;
+export type SharedVariables = Pick<ExecuteRequest, "env" | "platformEnv" | "pathPrefix">;
 
 /**
- * The variables of a step: those of workflow and job, then what earlier steps wrote, then its own.
+ * The variables of such a Run: its `env`, over that what earlier Runs wrote, over that its `ownEnv`.
  *
  * @param env of its Run
- * @throws StepFileError
+ * @throws SharedFileError
  */
-export async function stepVariables(
+export async function sharedVariables(
   files: Files,
-  { metadata }: Run,
+  { spec }: Run,
   layout: RunLayout,
-  env: StepVariables["env"],
-): Promise<StepVariables> {
+  env: SharedVariables["env"],
+): Promise<SharedVariables> {
   const { workspace, summary, outputs } = layout;
   if (workspace === undefined) return { env };
   const read = (path: string) =>
     files.readFile(path, limits.totalBytes + 1).catch((error: Error) => {
       if (isFilesError(error, "Missing")) return new Uint8Array();
-      throw new StepFileError(`${path} cannot be read: ${error.message}`);
+      throw new SharedFileError(`${path} cannot be read: ${error.message}`);
     });
   const [written, directories] = await Promise.all([read(workspace.env), read(workspace.path)]);
-  const own = metadata.annotations?.[annotations.stepEnv]?.split(",") ?? [];
+  const own = spec.mode?.task?.shared?.ownEnv ?? [];
   const { TMPDIR, ...handed } = Object.fromEntries(variablesIn(written).filter(([name]) => !own.includes(name)));
   const both = {
     ENV: workspace.env,
     PATH: workspace.path,
     STEP_SUMMARY: summary,
     WORKSPACE: workspace.directory,
-    JOB: metadata.labels?.[labels.job]?.split(".")[0] ?? "",
   };
   const named = (prefix: string) =>
     Object.fromEntries(Object.entries(both).map(([name, value]) => [prefix + name, value]));
@@ -56,7 +54,7 @@ export async function stepVariables(
 }
 
 function variablesIn(file: Uint8Array): [string, string][] {
-  const refuse = (why: string) => new StepFileError(`an earlier step wrote to $KRUNTIME_ENV ($GITHUB_ENV): ${why}`);
+  const refuse = (why: string) => new SharedFileError(`what was written to $KRUNTIME_ENV ($GITHUB_ENV): ${why}`);
   // A broken line may be a part of a secret.
   const parsed = parseOutputs(file, () => "...", limits);
   if (!parsed.ok) throw refuse(parsed.message.replace(/^outputs /, ""));

@@ -1,28 +1,25 @@
-import { workflowSecrets } from "#api/labels.ts";
 import { workspaceLayout } from "#files/layout.ts";
+import type { AgentDeps } from "#runtime/agent/deps.ts";
 import { secretPatterns } from "#runtime/logs/masker.ts";
 import type { RunLogOptions } from "#runtime/logs/run-log.ts";
-import type { AgentDeps } from "./deps.ts";
 
-/** What the steps of one job may name with `::add-mask::`, together. */
+/** What the Runs of one workspace may name with `::add-mask::`, together. */
 const maxBytes = 256 * 1024;
 const maxLines = 1024;
 
 /**
- * What is masked in the log of a step: beside its own secrets all those of workflows, which an earlier step may have written to a file,
- * and what steps of its job have named. These lie beside the workspace: they outlive the agent, and go with the files of the job.
- *
- * @param job name of its workspace
+ * What is masked in the log of a Run with `shared`: beside its own secrets those that an earlier Run may have written to a file, and what
+ * Runs of its workspace have named. These lie beside the workspace: they outlive the agent, and go with its files.
  */
-export async function jobMasks(
+export async function sharedMasks(
   { files, references, logger }: AgentDeps,
-  job: string,
+  { workspace, maskedSecret }: { readonly workspace: string; readonly maskedSecret?: string },
   own: readonly string[],
 ): Promise<Pick<RunLogOptions, "secrets" | "onMasks">> {
-  const path = workspaceLayout(files.root, job).masks;
-  // Most jobs have neither. A program that spoils the file could as well print the values in another shape.
+  const path = workspaceLayout(files.root, workspace).masks;
+  // Most have neither. A program that spoils the file could as well print the values in another shape.
   const [secrets, stored] = await Promise.all([
-    references.read("Secret", workflowSecrets).catch(() => undefined),
+    maskedSecret === undefined ? undefined : references.read("Secret", maskedSecret).catch(() => undefined),
     files.readFile(path, maxBytes).catch(() => undefined),
   ]);
   const named = new Set(new TextDecoder().decode(stored).split("\n", maxLines));
@@ -37,7 +34,7 @@ export async function jobMasks(
       if (text.length > maxBytes || named.size > maxLines) return undefined;
       await files
         .writeFile(path, text)
-        .catch((error) => logger.warn("masks are not kept for the next steps", { job, error }));
+        .catch((error) => logger.warn("masks are not kept for the next Runs", { workspace, error }));
       patterns = secretPatterns([...patterns, ...fresh]);
       return patterns;
     },

@@ -1,24 +1,22 @@
-/** What steps start in the background lives as long as their job. A Pod knows a job by its workspace, which gets a TTL when the job is over. */
+/** What Runs with `shared` leave running lives until their workspace gets a TTL, which says that its users are through, or goes. */
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { labels, stepComponent } from "#api/labels.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { done } from "#kube/outcome.ts";
-import { type AgentDeps, killGraceMs } from "./deps.ts";
-import type { WorkspaceView } from "./workspaces.ts";
+import { type AgentDeps, killGraceMs } from "#runtime/agent/deps.ts";
+import type { WorkspaceView } from "#runtime/agent/workspaces.ts";
 
-/** Name of the workspace of the job that the Run is a step of. */
-export const jobOf = ({ metadata, spec }: Run): string | undefined =>
-  metadata.labels?.[labels.component] === stepComponent ? spec.workspace?.name : undefined;
+/** Name of the workspace with whose other Runs it shares. */
+export const sharesIn = ({ spec }: Run): string | undefined => spec.mode?.task?.shared && spec.workspace?.name;
 
-/** Whether the job of that workspace is over. */
+/** Whether nothing is kept running for it any more. */
 export const isOver = ({ metadata, spec }: PersistentWorkspace): boolean =>
   spec.ttlSecondsAfterUnused !== undefined || metadata.deletionTimestamp !== undefined;
 
-/** A queue of names of workspaces: the processes of those jobs are ended that are over. */
-export function createJobEnder(deps: AgentDeps, workspaces: Pick<WorkspaceView, "get">): Controller {
+/** A queue of names of workspaces: of those that are over the processes are ended. */
+export function createBackgroundEnder(deps: AgentDeps, workspaces: Pick<WorkspaceView, "get">): Controller {
   const { client, clock, random, logger, executor, self } = deps;
   async function reconcile(name: string) {
     const workspace =
@@ -29,5 +27,5 @@ export function createJobEnder(deps: AgentDeps, workspaces: Pick<WorkspaceView, 
     if (backgroundOwners?.includes(name)) await executor.cancel({ runUid: name, attempt: 1 }, killGraceMs);
     return done;
   }
-  return createController({ name: "job-end", workers: 4, clock, random, logger, reconcile });
+  return createController({ name: "background", workers: 4, clock, random, logger, reconcile });
 }

@@ -1,0 +1,14 @@
+import type { Run } from "../kinds/run.ts";
+import { type Rule, required } from "./rule.ts";
+
+/** What Runs share lies beside their workspace. */
+export const runSharing: Rule<Run> = ({ spec }) =>
+  spec.mode?.task?.shared === undefined || spec.workspace !== undefined
+    ? []
+    : [
+        required(
+          "spec.workspace",
+          "mode.task.shared is about the Runs of a workspace",
+          "Name one, or leave shared out.",
+        ),
+      ];
