@@ -133,14 +133,15 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
         tell(task);
       }
     } catch (error) {
-      logger.error("a write ended in an unexpected way", { run: task.run.key, error });
+      logger.error("a write ended in an unexpected way", { run: task.run.key, runUid: task.run.uid, error });
     }
     engine.finished(task, outcome);
   }
 
   function tell({ run, intent }: Task): void {
-    if (intent.kind === "takeBack") logger.warn("scheduler: taken back, its Pod did not claim it", { run: run.key });
-    else logger.debug(`scheduler: ${intent.kind}`, { run: run.key, ...intent });
+    if (intent.kind === "takeBack")
+      logger.warn("scheduler: taken back, its Pod did not claim it", { run: run.key, runUid: run.uid });
+    else logger.debug(`scheduler: ${intent.kind}`, { run: run.key, runUid: run.uid, ...intent });
   }
 
   /** The API server is ill or asks for patience: everybody waits, or every Pending Run would try in its turn. */

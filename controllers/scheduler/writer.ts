@@ -44,7 +44,12 @@ export async function write(task: Task, deps: WriterDeps): Promise<WriteResult> 
     if (status === undefined) return { kind: "superseded", version };
     return await send(run, withStatus(run, status).status, task, deps);
   } catch (error) {
-    logger.error("the status of a Run could not be computed", { run: key, intent: task.intent.kind, error });
+    logger.error("the status of a Run could not be computed", {
+      run: key,
+      runUid: task.run.uid,
+      intent: task.intent.kind,
+      error,
+    });
     return { kind: "failed" };
   }
 }
@@ -69,7 +74,12 @@ async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): 
       if (!(error instanceof StatusError || error instanceof TransportError)) throw error;
       const superseded = isConflict(error) || isNotFound(error);
       if (superseded && !unanswered) return { kind: "superseded", version };
-      logger.warn("the status of a Run could not be written", { run: key, intent: task.intent.kind, error });
+      logger.warn("the status of a Run could not be written", {
+        run: key,
+        runUid: task.run.uid,
+        intent: task.intent.kind,
+        error,
+      });
       const trouble = isTrouble(error);
       if (trouble) deps.onTrouble(error);
       unanswered ||= error instanceof TransportError;
@@ -111,7 +121,7 @@ async function findOut(before: Run, task: Task, deps: WriterDeps): Promise<Write
       return isOurs(before, live, task) ? { kind: "unseen", version } : { kind: "superseded", version };
     } catch (error) {
       if (isNotFound(error)) return { kind: "superseded", version };
-      logger.warn("cannot read a Run whose write got no answer", { run: key, error });
+      logger.warn("cannot read a Run whose write got no answer", { run: key, runUid: task.run.uid, error });
       await sleep(clock, readAgainMs, signal);
     }
   }

@@ -1,5 +1,5 @@
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { AppliedAction, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { keyOf } from "#api/meta.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { parseTime, timestamp } from "#api/time.ts";
@@ -41,7 +41,10 @@ export function createWorkflowActionController(
   const actions = client.of(workflowActions);
   const answering = createAnswering(deps, informers);
   const controller = createController({ name: "workflow-action", reconcile, workers: 4, ...deps });
-  informers.workflowActions.onChange((_, next) => {
+  /** What runs that are gone had made of actions that are not told yet, by the UIDs of these. */
+  const lastWords = new Map<string, AppliedAction>();
+  informers.workflowActions.onChange((old, next) => {
+    if (old !== undefined && (next === undefined || hasEnded(next))) lastWords.delete(old.metadata.uid);
     if (next !== undefined) controller.enqueue(keyOf(next));
   });
   informers.workflowRuns.onChange((old, next) => {
@@ -49,7 +52,10 @@ export function createWorkflowActionController(
     const isGoing = next === undefined || next.metadata.deletionTimestamp !== undefined;
     if (run === undefined || !(isGoing || old?.metadata.uid !== next.metadata.uid)) return;
     for (const action of informers.workflowActions.byIndex("target", keyOf(run))) {
-      if (!hasEnded(action)) controller.enqueue(keyOf(action));
+      if (hasEnded(action)) continue;
+      const record = old?.status?.appliedActions?.find(({ uid }) => uid === action.metadata.uid);
+      if (record !== undefined) lastWords.set(record.uid, record);
+      controller.enqueue(keyOf(action));
     }
   });
 
@@ -67,7 +73,7 @@ export function createWorkflowActionController(
     const target = await orNothing(client.of(workflowRuns).get({ name, namespace }));
     const { uid } = action.metadata;
     // A run that is being deleted still says what was made of the action.
-    const record = target?.status?.appliedActions?.find((each) => each.uid === uid);
+    const record = target?.status?.appliedActions?.find((each) => each.uid === uid) ?? lastWords.get(uid);
     const message = whyNotFound(action, target);
     if (message === undefined) return after(lookAgainMs, "the cache does not know the target yet");
     const live = await answering.find({ uid, name: action.metadata.name }, namespace);

@@ -244,7 +244,8 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
         boot,
       );
     } catch (error) {
-      if (!life.signal.aborted) logger.error("a late claim cannot be resumed", { run: keyOf({ metadata }), error });
+      if (!life.signal.aborted)
+        logger.error("a late claim cannot be resumed", { run: keyOf({ metadata }), runUid: metadata.uid, error });
     }
   }
 

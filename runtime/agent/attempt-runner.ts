@@ -1,4 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
+import { keyOf } from "#api/meta.ts";
 import type { Amounts } from "#api/quantity.ts";
 import { deadlineOf, isTerminal, requestsOf, retryOf } from "#api/runs.ts";
 import type { RunLayout } from "#files/layout.ts";
@@ -247,7 +248,7 @@ export class AttemptRunner {
       } catch (thrown) {
         if (signal.aborted || this.#context.life.aborted) return;
         const error = asError(thrown);
-        this.#context.deps.logger.error("attempt: effect failed", { run: this.#name, error });
+        this.#context.deps.logger.error("attempt: effect failed", { ...this.#about, error });
         this.#send({ type: "FAILED", reason: "StartFailed", message: error.message });
       }
     });
@@ -260,7 +261,7 @@ export class AttemptRunner {
 
   #background(problem: string, work: () => Promise<void>): Promise<void> {
     return work().catch((error: unknown) => {
-      if (!this.#context.life.aborted) this.#context.deps.logger.warn(problem, { run: this.#name, error });
+      if (!this.#context.life.aborted) this.#context.deps.logger.warn(problem, { ...this.#about, error });
     });
   }
 
@@ -289,7 +290,7 @@ export class AttemptRunner {
       signal.throwIfAborted();
       // Without an end the Run would hold its place for ever: it is told instead why it has no result.
       const error = asError(thrown);
-      logger.error("attempt: the API server refuses the result", { run: this.#name, error });
+      logger.error("attempt: the API server refuses the result", { ...this.#about, error });
       const told = () => this.#tell(refused(outcome, error));
       return await patiently(told, { clock, random, signal, isTransient: () => true, maxMs: 30_000 });
     }
@@ -421,7 +422,7 @@ export class AttemptRunner {
       } catch (thrown) {
         if (life.aborted) return;
         const error = asError(thrown);
-        deps.logger.error("attempt: the program cannot be followed", { run: this.#name, error });
+        deps.logger.error("attempt: the program cannot be followed", { ...this.#about, error });
         this.#send({ type: "FAILED", reason: "AttemptLost", message: error.message });
       }
     });
@@ -440,7 +441,7 @@ export class AttemptRunner {
         await Promise.all(underWay);
         this.#send({ type: "GONE" });
       } catch (error) {
-        if (!life.aborted) deps.logger.error("attempt: it cannot be ended", { run: this.#name, error });
+        if (!life.aborted) deps.logger.error("attempt: it cannot be ended", { ...this.#about, error });
       }
     })();
   }
@@ -453,7 +454,7 @@ export class AttemptRunner {
     return { attempt: this.#attempt, bootId: this.#bootId, layout: this.#layout };
   }
 
-  get #name(): string {
-    return `${this.#run.metadata.namespace}/${this.#run.metadata.name}`;
+  get #about() {
+    return { run: keyOf(this.#run), ...this.id };
   }
 }

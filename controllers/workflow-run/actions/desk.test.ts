@@ -105,7 +105,7 @@ test("a run that goes between the write of an effect and the answer leaves no ac
   await world.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
   world.plane.api.faults.onRequest = undefined;
   await world.plane.until(async () => (await statusOf("hold"))?.phase !== "Pending", 120_000);
-  expect((await statusOf("hold"))?.completionTime).toBeDefined();
+  expect(await statusOf("hold")).toMatchObject({ phase: "Succeeded", reason: "ActionApplied" });
 });
 
 test("an action that goes between the write of its effect and its answer is forgotten, and the run goes on", async () => {
