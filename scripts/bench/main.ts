@@ -2,8 +2,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { Command } from "commander";
 import { namesOf, wholeNumber } from "../options.ts";
-import { actions, demo, logs, scheduler } from "./parts/others.ts";
+import { actions, demo, logs } from "./parts/others.ts";
 import { backlog, idle, taskRuns, workflows } from "./parts/runs.ts";
+import { scheduler } from "./parts/scheduler.ts";
 import { sessions } from "./parts/sessions.ts";
 import { openSite, type Site } from "./site.ts";
 import { Table } from "./table.ts";

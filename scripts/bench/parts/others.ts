@@ -1,8 +1,6 @@
-/** The headline of what has a bench of its own with more: `bench:actions`, `bench:logs`, `bench:scheduler`. */
+/** The headline of what has a bench of its own with more: `bench:actions`, `bench:logs`. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { makeRun } from "#controllers/scheduler/testing/builders.ts";
-import { crowd, decideAll, shapes } from "#controllers/scheduler/testing/crowd.ts";
 import { ActionBench } from "#test/support/action-latency.ts";
 import { timed } from "../load.ts";
 import { EndToEnd } from "../logs/end-to-end.ts";
@@ -31,36 +29,6 @@ export async function logs({ kubeconfig, image }: Site, table: Table, repeats: n
       const { receivedMB, seconds } = await bench.throughput(bytes, 8e6, 1);
       table.add(`log of one Pod, lines of ${bytes} bytes, MB/s`, receivedMB / seconds, { budget: "at least 20" });
     }
-  }
-}
-
-/** In memory, with 10,000 Pending Runs and 1,000 Pods. */
-export function scheduler(table: Table): void {
-  const cases = [
-    ...Object.entries(shapes).map(([name, shape]) => ({ name, shape, finished: 0 })),
-    { name: "plain Runs after 100,000 have ended", shape: () => ({}), finished: 100_000 },
-  ];
-  for (const { name, shape, finished } of cases) {
-    const cluster = crowd(shape, { pods: 1000, runs: 10_000 });
-    for (let n = 0; n < finished; n++) {
-      cluster.runs.set(makeRun(`over${n}`));
-      cluster.setStatus(`ns/over${n}`, { phase: "Succeeded" });
-      if (n % 1000 === 0) cluster.deliver();
-    }
-    cluster.deliver();
-    const times: number[] = [];
-    decideAll(
-      cluster,
-      () => {},
-      () => {
-        const begun = performance.now();
-        const task = cluster.engine.next(false);
-        times.push(performance.now() - begun);
-        return task;
-      },
-    );
-    table.add(`decision, ${name}, p50 ms`, percentile(times, 0.5), { budget: "1 ms" });
-    table.add("longest decision of each of these, ms", percentile(times, 1), { budget: "50 ms" });
   }
 }
 
