@@ -1,8 +1,8 @@
-/** Plain JSON values: the only thing the server stores, and how it copies, compares and freezes them. */
+/** Plain JSON values: the only thing the server stores. */
 
-import { isObject } from "#kube/json.ts";
+import { getOwn, isObject, setOwn } from "#kube/json.ts";
 
-export { deepFreeze as freezeJson, equalJson, isObject } from "#kube/json.ts";
+export { isObject } from "#kube/json.ts";
 
 /** A JSON object whose members are not known. */
 export type JsonObject = Record<string, unknown>;
@@ -10,20 +10,6 @@ export type JsonObject = Record<string, unknown>;
 /** Whether a value is an object all of whose members are texts. */
 export function isStringMap(value: unknown): value is Record<string, string> {
   return isObject(value) && Object.values(value).every((item) => typeof item === "string");
-}
-
-/** Sets an own member even where the key is `__proto__`, which a plain assignment would take for the prototype. */
-export function setOwn(target: JsonObject, key: string, value: unknown): void {
-  if (key === "__proto__") {
-    Object.defineProperty(target, key, { value, enumerable: true, configurable: true, writable: true });
-  } else {
-    target[key] = value;
-  }
-}
-
-/** Reads an own member; never one of the prototype's (`constructor`, `toString`). */
-export function getOwn(target: JsonObject, key: string): unknown {
-  return Object.hasOwn(target, key) ? target[key] : undefined;
 }
 
 /** The value at a path of member names, undefined where the path ends early. */

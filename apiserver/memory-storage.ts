@@ -1,4 +1,4 @@
-import { freezeJson } from "./json.ts";
+import { deepFreeze } from "#kube/json.ts";
 import { SortedNames } from "./sorted-names.ts";
 import { type Change, compareNamespaces, type Storage, type StorageKey } from "./storage.ts";
 import type { Draft, StoredObject } from "./types.ts";
@@ -77,7 +77,7 @@ export function createMemoryStorage(historyLength: number, restored?: Restored):
   const stamp = (draft: Draft | StoredObject): StoredObject => {
     revision += 1;
     const { metadata } = draft;
-    return freezeJson({ ...draft, metadata: { ...metadata, resourceVersion: String(revision) } }) as StoredObject;
+    return deepFreeze({ ...draft, metadata: { ...metadata, resourceVersion: String(revision) } }) as StoredObject;
   };
 
   const remember = (shelf: Shelf, change: Change): Change => {

@@ -1,7 +1,8 @@
+import { jsonEqual } from "#api/json.ts";
 import type { OwnerReference } from "#api/meta.ts";
 import { badRequest } from "./errors.ts";
 import { type FieldError, forbidden, invalid, required, tooLong } from "./field-errors.ts";
-import { equalJson, isObject, isStringMap, type JsonObject } from "./json.ts";
+import { isObject, isStringMap, type JsonObject } from "./json.ts";
 import { labelValueProblems, nameProblems, qualifiedNameProblems } from "./names.ts";
 import type { Draft, DraftMeta, Kind, StoredObject } from "./types.ts";
 
@@ -172,7 +173,7 @@ export function validateMetadataUpdate(draft: Draft, old: StoredObject): FieldEr
   const errors: FieldError[] = [];
   for (const field of immutable) {
     const value = draft.metadata[field];
-    if (!equalJson(value, old.metadata[field])) errors.push(invalid(`metadata.${field}`, value, "field is immutable"));
+    if (!jsonEqual(value, old.metadata[field])) errors.push(invalid(`metadata.${field}`, value, "field is immutable"));
   }
   if (old.metadata.deletionTimestamp !== undefined) {
     const before = new Set(old.metadata.finalizers);

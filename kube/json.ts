@@ -2,8 +2,6 @@
 import { jsonEqual } from "#api/json.ts";
 import type { Json } from "#api/meta.ts";
 
-export { jsonEqual as equalJson } from "#api/json.ts";
-
 type Members = Record<string, unknown>;
 
 /** Whether a value is an object in the sense of JSON: no array, not null. */
@@ -72,7 +70,7 @@ function copy(value: unknown, budget: Budget | undefined, depth: number): unknow
     const item = source[key];
     if (item === undefined || typeof item === "function" || typeof item === "symbol") continue;
     charge(budget, key.length + 4);
-    set(result, key, copy(item, budget, depth + 1));
+    setOwn(result, key, copy(item, budget, depth + 1));
   }
   return result;
 }
@@ -84,7 +82,7 @@ function charge(budget: Budget | undefined, bytes: number): void {
 }
 
 /** Sets an own member even when it is called `__proto__`. */
-function set(object: Members, name: string, value: unknown): void {
+export function setOwn(object: Members, name: string, value: unknown): void {
   if (name === "__proto__") {
     Object.defineProperty(object, name, { value, writable: true, enumerable: true, configurable: true });
   } else object[name] = value;
@@ -97,12 +95,12 @@ function set(object: Members, name: string, value: unknown): void {
 export function mergePatch(target: unknown, patch: unknown): unknown {
   if (!isObject(patch)) return patch;
   const result: Members = {};
-  if (isObject(target)) for (const name of Object.keys(target)) set(result, name, target[name]);
+  if (isObject(target)) for (const name of Object.keys(target)) setOwn(result, name, target[name]);
   for (const name of Object.keys(patch)) {
     const value = patch[name];
     if (value === undefined) continue;
     if (value === null) delete result[name];
-    else set(result, name, mergePatch(Object.hasOwn(result, name) ? result[name] : undefined, value));
+    else setOwn(result, name, mergePatch(Object.hasOwn(result, name) ? result[name] : undefined, value));
   }
   return result;
 }
@@ -115,20 +113,20 @@ export function diffMergePatch(from: unknown, to: unknown): Json | undefined {
   if (!isObject(from) || !isObject(to)) return jsonEqual(from, to) ? undefined : (copyJson(to ?? null) as Json);
   const patch: { [name: string]: Json } = {};
   for (const name of Object.keys(from)) {
-    if (from[name] !== undefined && memberOf(to, name) === undefined) set(patch, name, null);
+    if (from[name] !== undefined && getOwn(to, name) === undefined) setOwn(patch, name, null);
   }
   for (const name of Object.keys(to)) {
     if (to[name] === undefined) continue;
-    const old = memberOf(from, name);
+    const old = getOwn(from, name);
     // A new object is sent whole, not as a difference to nothing, so that empty objects arrive too.
     const change = old === undefined ? (copyJson(to[name]) as Json) : diffMergePatch(old, to[name]);
-    if (change !== undefined) set(patch, name, change);
+    if (change !== undefined) setOwn(patch, name, change);
   }
   return Object.keys(patch).length === 0 ? undefined : patch;
 }
 
 /** A member of its own: every object has a `toString`, which is none of its JSON. */
-const memberOf = (object: Readonly<Record<string, unknown>>, name: string) =>
+export const getOwn = (object: Readonly<Record<string, unknown>>, name: string) =>
   Object.hasOwn(object, name) ? object[name] : undefined;
 
 /** Freezes a JSON value with everything in it, and returns it. */

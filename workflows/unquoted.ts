@@ -2,7 +2,7 @@ import type { Expression } from "./expressions/compile.ts";
 import { located } from "./expressions/position.ts";
 import { type FieldError, under } from "./field-error.ts";
 import type { InputPlan } from "./inputs.ts";
-import { type JobPlan, runsOnOf, type StepPlan, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
+import { type JobPlan, runsOnOf, type StepPlan, scriptOf, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
 import { unquotedValues } from "./script/compile-script.ts";
 import { languageOf } from "./script/language.ts";
 
@@ -19,12 +19,10 @@ export function unquotedWarnings(plan: WorkflowPlan, { languageOf: runtime }: Pi
     return stepsOf(job).flatMap((step) =>
       unquotedIn(step, of ?? "bash")
         .filter((expression) => mayHaveSpaces(expression, job, plan.inputs))
-        .map(({ start }) => located(under(step.path, "run"), scriptText(step), start, problem)),
+        .map(({ start }) => located(under(step.path, "run"), scriptOf(step).text, start, problem)),
     );
   });
 }
-
-const scriptText = ({ work }: StepPlan): string => (work.kind === "run" ? work.run.text : "");
 
 function unquotedIn({ work }: StepPlan, runtime: ReturnType<NonNullable<Where["languageOf"]>>): readonly Expression[] {
   return work.kind === "run" ? unquotedValues(work.run, work.shell ?? languageOf(work.run.text, runtime)) : [];

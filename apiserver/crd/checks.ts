@@ -1,6 +1,7 @@
+import { jsonEqual } from "#api/json.ts";
 import { compileRegex } from "../cel/regex.ts";
 import { type FieldError, invalid, noField, notSupported, tooLong, tooMany, typeInvalid } from "../field-errors.ts";
-import { equalJson, isObject } from "../json.ts";
+import { isObject } from "../json.ts";
 import { formats, integerFormats } from "./formats.ts";
 import type { SchemaNode } from "./schema.ts";
 import type { SchemaSource } from "./types.ts";
@@ -145,7 +146,7 @@ function enumChecks(source: SchemaSource): Check[] {
   if (allowed === undefined) return [];
   return [
     (value, at, errors) => {
-      if (!allowed.some((item) => equalJson(item, value))) errors.push(notSupported(at, value, allowed));
+      if (!allowed.some((item) => jsonEqual(item, value))) errors.push(notSupported(at, value, allowed));
     },
   ];
 }

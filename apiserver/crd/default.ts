@@ -1,4 +1,5 @@
-import { getOwn, isObject, type JsonObject, setOwn } from "../json.ts";
+import { getOwn, setOwn } from "#kube/json.ts";
+import { isObject, type JsonObject } from "../json.ts";
 import type { SchemaNode } from "./schema.ts";
 
 /**

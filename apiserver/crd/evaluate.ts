@@ -1,5 +1,6 @@
+import { getOwn } from "#kube/json.ts";
 import { type FieldError, invalid, noField } from "../field-errors.ts";
-import { getOwn, isObject, type JsonObject } from "../json.ts";
+import { isObject, type JsonObject } from "../json.ts";
 import { indexByKeys } from "./list-types.ts";
 import type { SchemaNode } from "./schema.ts";
 import { childPath, entryPath } from "./validate.ts";

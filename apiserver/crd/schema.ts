@@ -1,6 +1,5 @@
-import { copyJson } from "#kube/json.ts";
+import { copyJson, deepFreeze } from "#kube/json.ts";
 import { describeAll, type FieldError } from "../field-errors.ts";
-import { freezeJson } from "../json.ts";
 import { celTypeOf } from "./cel-type.ts";
 import { type Check, compileChecks } from "./checks.ts";
 import { applyDefaults } from "./default.ts";
@@ -95,7 +94,7 @@ const typeNames = new Set(["object", "array", "string", "integer", "number", "bo
  * @throws Error with the path inside the schema when it is not structural or uses what is not supported.
  */
 export function compileSchema(source: SchemaSource): SchemaNode {
-  const frozen = freezeJson(copyJson(source)) as SchemaSource; // defaults are handed out by reference
+  const frozen = deepFreeze(copyJson(source)) as SchemaSource; // defaults are handed out by reference
   return compileNode(frozen, { path: "openAPIV3Schema", correlatable: true, logical: false, root: true });
 }
 

@@ -1,5 +1,6 @@
+import { getOwn } from "#kube/json.ts";
 import { type FieldError, required, typeInvalid } from "../field-errors.ts";
-import { getOwn, isObject, type JsonObject } from "../json.ts";
+import { isObject, type JsonObject } from "../json.ts";
 import type { SchemaNode } from "./schema.ts";
 
 /**

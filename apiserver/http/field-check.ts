@@ -2,9 +2,9 @@ import { decodeObject, decodingContext, readFieldValidation } from "#apiserver/d
 import { badRequest, invalidPatch } from "#apiserver/errors.ts";
 import { invalid } from "#apiserver/field-errors.ts";
 import type { Kind } from "#apiserver/index.ts";
-import { isObject, type JsonObject, setOwn } from "#apiserver/json.ts";
+import { isObject, type JsonObject } from "#apiserver/json.ts";
 import { type FieldType, type Models, modelOf } from "#apiserver/openapi/models.ts";
-import { mergePatch } from "#kube/json.ts";
+import { mergePatch, setOwn } from "#kube/json.ts";
 import { type Body, duplicateText } from "./body.ts";
 
 /** A body without the fields that its kind does not have, and the warnings about them. */

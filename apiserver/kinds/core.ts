@@ -1,5 +1,6 @@
+import { jsonEqual } from "#api/json.ts";
 import { duplicate, type FieldError, forbidden, invalid, required, tooLong } from "../field-errors.ts";
-import { equalJson, getPath, isObject, isStringMap } from "../json.ts";
+import { getPath, isObject, isStringMap } from "../json.ts";
 import type { Draft, Kind, StoredObject } from "../types.ts";
 import { defineKind } from "./define.ts";
 
@@ -93,7 +94,7 @@ function validateImmutable(draft: Draft, old: StoredObject | undefined, members:
   const detail = "field is immutable when `immutable` is set";
   return [
     ...(draft.immutable === true ? [] : [forbidden("immutable", detail)]),
-    ...members.filter((member) => !equalJson(draft[member], old[member])).map((member) => forbidden(member, detail)),
+    ...members.filter((member) => !jsonEqual(draft[member], old[member])).map((member) => forbidden(member, detail)),
   ];
 }
 
@@ -156,7 +157,7 @@ const controllerRevision = defineKind({
   plural: "controllerrevisions",
   validate(draft, old) {
     if (draft.data === undefined || draft.data === null) return [required("data", "data is mandatory")];
-    return old === undefined || equalJson(draft.data, old.data)
+    return old === undefined || jsonEqual(draft.data, old.data)
       ? []
       : [invalid("data", draft.data, "field is immutable")];
   },
@@ -173,7 +174,7 @@ const roleBinding = defineKind({
     for (const member of ["kind", "name"]) {
       if (!getPath(draft, ["roleRef", member])) errors.push(required(`roleRef.${member}`));
     }
-    if (old !== undefined && !equalJson(draft.roleRef, old.roleRef))
+    if (old !== undefined && !jsonEqual(draft.roleRef, old.roleRef))
       errors.push(invalid("roleRef", draft.roleRef, "cannot change roleRef"));
     return errors;
   },

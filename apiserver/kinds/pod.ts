@@ -1,5 +1,6 @@
+import { jsonEqual } from "#api/json.ts";
 import { type FieldError, forbidden, required } from "../field-errors.ts";
-import { equalJson, getPath, isObject, type JsonObject } from "../json.ts";
+import { getPath, isObject, type JsonObject } from "../json.ts";
 import type { Draft, StoredObject } from "../types.ts";
 import { defineKind } from "./define.ts";
 
@@ -74,7 +75,7 @@ function validateChange(draft: Draft, old: StoredObject): FieldError[] {
   const before = isObject(old.spec) ? old.spec : {};
   // The local node is scheduler and kubelet in one and may bind by an update; a real one needs pods/binding for it.
   const nodeName = before.nodeName ?? getPath(draft, ["spec", "nodeName"]);
-  if (equalJson(fixedPart(draft.spec), fixedPart({ ...before, ...(nodeName === undefined ? {} : { nodeName }) })))
+  if (jsonEqual(fixedPart(draft.spec), fixedPart({ ...before, ...(nodeName === undefined ? {} : { nodeName }) })))
     return [];
   return [forbidden("spec", `pod updates may not change fields other than ${changeable}`)];
 }

@@ -1,5 +1,6 @@
+import { jsonEqual } from "#api/json.ts";
 import { type FieldError, invalid, required } from "../field-errors.ts";
-import { equalJson, getPath, isObject } from "../json.ts";
+import { getPath, isObject } from "../json.ts";
 import { selects } from "../selectors/label-selector.ts";
 import type { Draft, StoredObject } from "../types.ts";
 import { defineKind } from "./define.ts";
@@ -49,7 +50,7 @@ function validate(draft: Draft, old: StoredObject | undefined): FieldError[] {
   } else if (!selects(selector, labels)) {
     errors.push(invalid("spec.template.metadata.labels", labels ?? {}, "`selector` does not match template `labels`"));
   }
-  if (old !== undefined && !equalJson(selector, getPath(old, ["spec", "selector"]))) {
+  if (old !== undefined && !jsonEqual(selector, getPath(old, ["spec", "selector"]))) {
     errors.push(invalid("spec.selector", selector, "field is immutable"));
   }
   const containers = getPath(draft, ["spec", "template", "spec", "containers"]);

@@ -1,4 +1,5 @@
-import { equalJson, isObject } from "../json.ts";
+import { jsonEqual } from "#api/json.ts";
+import { isObject } from "../json.ts";
 import type { MergeNode } from "./merge-keys.ts";
 
 type ListRule = NonNullable<MergeNode["list"]>;
@@ -18,7 +19,7 @@ export function inOrder(
   const identity = (item: unknown): unknown => (rule === "values" ? item : isObject(item) ? item[rule.key] : undefined);
   const wanted = order.map(identity);
   const place = (list: readonly unknown[], item: unknown): number =>
-    list.findIndex((candidate) => equalJson(candidate, identity(item)));
+    list.findIndex((candidate) => jsonEqual(candidate, identity(item)));
   const old = before.map(identity);
   const known = items.filter((item) => place(wanted, item) >= 0).sort((a, b) => place(wanted, a) - place(wanted, b));
   const others = items.filter((item) => place(wanted, item) < 0);

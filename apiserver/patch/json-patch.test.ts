@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { freezeJson } from "../json.ts";
+import { deepFreeze } from "#kube/json.ts";
 import { applyJsonPatch, type Operation, PatchApplyError, PatchSyntaxError, parseJsonPatch } from "./json-patch.ts";
 
 /** Examples of RFC 6902, appendix A, and what Kubernetes users stumble over. */
@@ -97,7 +97,7 @@ const cases: Record<string, { document: unknown; patch: unknown[]; want: unknown
 
 test.each(Object.entries(cases))("%s", (_, { document, patch, want }) => {
   const before = JSON.stringify(document);
-  const result = applyJsonPatch(freezeJson(document), parseJsonPatch(patch));
+  const result = applyJsonPatch(deepFreeze(document), parseJsonPatch(patch));
   expect(result).toEqual(want);
   expect(Object.hasOwn({}, "polluted")).toBe(false);
   expect(JSON.stringify(document)).toBe(before);
@@ -190,7 +190,7 @@ test("add, remove and replace at any existing place do what changing a copy does
       if (path === "" && op === "remove") return;
       const patch = (op === "remove" ? { op, path } : { op, path, value }) as Operation;
       const before = JSON.stringify(document);
-      expect(applyJsonPatch(freezeJson(document), [patch])).toEqual(mutate(document, patch));
+      expect(applyJsonPatch(deepFreeze(document), [patch])).toEqual(mutate(document, patch));
       expect(JSON.stringify(document)).toBe(before);
     }),
   );
@@ -199,7 +199,7 @@ test("add, remove and replace at any existing place do what changing a copy does
 test("a failing operation leaves no trace of those before it", () => {
   fc.assert(
     fc.property(json, (value) => {
-      const document = freezeJson({ x: value });
+      const document = deepFreeze({ x: value });
       const patch: Operation[] = [
         { op: "replace", path: "/x", value: 1 },
         { op: "remove", path: "/missing" },
@@ -222,7 +222,7 @@ test("any operations either apply or fail with a PatchApplyError", () => {
   fc.assert(
     fc.property(json, fc.array(operation, { maxLength: 4 }), (document, patch) => {
       try {
-        JSON.stringify(applyJsonPatch(freezeJson(document), parseJsonPatch(patch)));
+        JSON.stringify(applyJsonPatch(deepFreeze(document), parseJsonPatch(patch)));
       } catch (error) {
         expect(error).toBeInstanceOf(PatchApplyError);
       }

@@ -1,4 +1,6 @@
-import { equalJson, getOwn, isObject, type JsonObject, setOwn } from "../json.ts";
+import { jsonEqual } from "#api/json.ts";
+import { getOwn, setOwn } from "#kube/json.ts";
+import { isObject, type JsonObject } from "../json.ts";
 
 /** JSON patch (RFC 6902). */
 
@@ -81,7 +83,7 @@ function applyOperation(document: unknown, operation: Operation): unknown {
     case "test": {
       const found = lookup(document, path);
       // Kubernetes' patch library takes a missing member and null for the same in a test.
-      if (!equalJson(found.exists ? found.value : null, operation.value)) {
+      if (!jsonEqual(found.exists ? found.value : null, operation.value)) {
         throw new PatchApplyError(`testing path ${operation.path} value failed`);
       }
       return document;

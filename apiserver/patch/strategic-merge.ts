@@ -1,4 +1,6 @@
-import { equalJson, getOwn, isObject, type JsonObject, setOwn } from "../json.ts";
+import { jsonEqual } from "#api/json.ts";
+import { getOwn, setOwn } from "#kube/json.ts";
+import { isObject, type JsonObject } from "../json.ts";
 import { inOrder } from "./element-order.ts";
 import { PatchApplyError, PatchSyntaxError } from "./json-patch.ts";
 import type { MergeNode } from "./merge-keys.ts";
@@ -85,7 +87,7 @@ function applyListDirective(result: JsonObject, key: string, patch: JsonObject, 
       setOwn(
         result,
         name,
-        old.filter((item) => !value.some((gone) => equalJson(gone, item))),
+        old.filter((item) => !value.some((gone) => jsonEqual(gone, item))),
       );
   } else if (key.startsWith(orderPrefix)) {
     const name = key.slice(orderPrefix.length);
@@ -134,7 +136,7 @@ function mergeItems(
     if (id === undefined) {
       throw new PatchApplyError(`${name}: ${JSON.stringify(item)} does not contain declared merge key: ${key}`);
     }
-    const at = result.findIndex((candidate) => isObject(candidate) && equalJson(candidate[key], id));
+    const at = result.findIndex((candidate) => isObject(candidate) && jsonEqual(candidate[key], id));
     const found = result[at];
     if (item[directive] === "delete") {
       if (at >= 0) result.splice(at, 1);

@@ -1,8 +1,8 @@
 import { outOfRoom } from "#apiserver/errors.ts";
-import { freezeJson } from "#apiserver/json.ts";
 import { createMemoryStorage } from "#apiserver/memory-storage.ts";
 import type { Storage } from "#apiserver/storage.ts";
 import type { StoredObject } from "#apiserver/types.ts";
+import { deepFreeze } from "#kube/json.ts";
 import { type Change, type Database, DiskFullError, type Row } from "./database.ts";
 import type { Reserve } from "./reserve.ts";
 
@@ -126,5 +126,5 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
 }
 
 function* restore(rows: Iterable<Row>): Iterable<{ resource: string; object: StoredObject }> {
-  for (const { resource, body } of rows) yield { resource, object: freezeJson(JSON.parse(body) as StoredObject) };
+  for (const { resource, body } of rows) yield { resource, object: deepFreeze(JSON.parse(body) as StoredObject) };
 }

@@ -1,8 +1,10 @@
+import { jsonEqual } from "#api/json.ts";
+import { deepFreeze } from "#kube/json.ts";
 import { admit } from "../admission.ts";
 import type { Context } from "../context.ts";
 import { invalidObject, invalidOptions } from "../errors.ts";
 import { type FieldError, notSupported } from "../field-errors.ts";
-import { equalJson, freezeJson, shareJson } from "../json.ts";
+import { shareJson } from "../json.ts";
 import { inheritMetadata, validateMetadata, validateMetadataUpdate } from "../metadata.ts";
 import type { Draft, ReadonlyDraft, StoredObject, Target, VerbRequest } from "../types.ts";
 
@@ -76,7 +78,7 @@ function changesNothing(draft: Draft, old: StoredObject): boolean {
   for (const key of membersOf(draft, old)) {
     if (key !== "metadata" && draft[key] !== old[key]) return false;
   }
-  return equalJson({ ...draft.metadata, resourceVersion: "" }, { ...old.metadata, resourceVersion: "" });
+  return jsonEqual({ ...draft.metadata, resourceVersion: "" }, { ...old.metadata, resourceVersion: "" });
 }
 
 /**
@@ -92,7 +94,7 @@ export function admitWrite(
 ): void | Promise<void> {
   if (context.admission.length === 0) return undefined;
   const { kind, namespace, subresource } = request.target;
-  if (object !== undefined) freezeJson(object); // a rule that changes what it judges is a mistake: let it throw
+  if (object !== undefined) deepFreeze(object); // a rule that changes what it judges is a mistake: let it throw
   return admit(context.admission, kind, {
     operation,
     resource: kind.resource,

@@ -1,8 +1,9 @@
+import { getOwn, setOwn } from "#kube/json.ts";
 import type { Context } from "../context.ts";
 import { copyBody } from "../decode.ts";
 import { badRequest, invalidObject, methodNotAllowed } from "../errors.ts";
 import { invalid } from "../field-errors.ts";
-import { getOwn, getPath, isObject, type JsonObject, setOwn } from "../json.ts";
+import { getPath, isObject, type JsonObject } from "../json.ts";
 import type { Verb } from "../routes.ts";
 import type { Answer, Draft, ScalePaths, StoredObject, Target, VerbRequest } from "../types.ts";
 import { patchedBody, readPatch } from "./patch.ts";

@@ -1,9 +1,9 @@
+import { jsonEqual } from "#api/json.ts";
 import { keyOf } from "#api/meta.ts";
 import { lookAgainMs } from "#controllers/behind.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { createController } from "#kube/controller.ts";
 import { createInformer } from "#kube/informer.ts";
-import { equalJson } from "#kube/json.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
@@ -141,7 +141,7 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
   }
 
   async function writeStatus(set: ReplicaSet, status: NonNullable<ReplicaSet["status"]>): Promise<void> {
-    if (equalJson(status, set.status)) return;
+    if (jsonEqual(status, set.status)) return;
     try {
       sets.noteWrite(await setApi.update({ ...set, status }, "status"), set.metadata.resourceVersion);
     } catch (error) {

@@ -9,6 +9,7 @@ import { actionRules } from "./rules/actions.ts";
 import { artifactRules } from "./rules/artifacts.ts";
 import { attemptRules } from "./rules/attempts.ts";
 import { capacityRules } from "./rules/capacity.ts";
+import { concurrencyRules } from "./rules/concurrency.ts";
 import { unsettled } from "./rules/convergence.ts";
 import { phaseRules } from "./rules/phases.ts";
 import type { Rule } from "./rules/rule.ts";
@@ -67,6 +68,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     workspaceRules(world, world.report),
     artifactRules(world, world.report),
     workflowRules(world, world.report),
+    concurrencyRules(world, world.report),
     actionRules(world, world.report),
     shutdownRules(world.report),
     counter(seen),

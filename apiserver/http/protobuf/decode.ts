@@ -1,4 +1,5 @@
-import { isObject, type JsonObject, setOwn } from "#apiserver/json.ts";
+import { isObject, type JsonObject } from "#apiserver/json.ts";
+import { setOwn } from "#kube/json.ts";
 import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { messages } from "./messages.ts";
 import { readFields, type WireField } from "./wire.ts";

@@ -103,6 +103,18 @@ function withCall(person: Person, jobs: Jobs): Jobs {
   return { ...jobs, [callName]: call };
 }
 
+/** In every fourth world most runs or jobs are in concurrency groups: few members would never meet. */
+function inGroups({ world }: Person, jobs: Jobs) {
+  if (world.seed % 4 !== 0) return { jobs };
+  const dice = world.faults.dice("concurrency");
+  const perhaps = (group: string) =>
+    dice.chance(0.5) && { concurrency: { group, "cancel-in-progress": dice.chance(0.3) } };
+  const grouped = Object.entries(jobs).map(
+    ([id, job]) => [id, { ...job, ...(id !== callName && perhaps("jobs")) }] as const,
+  );
+  return { jobs: Object.fromEntries(grouped), ...perhaps("runs") };
+}
+
 function randomGate(dice: Dice): StepSpec {
   const ok = {
     ...(dice.chance(0.7) && { default: "yes" }),
@@ -118,7 +130,7 @@ function randomGate(dice: Dice): StepSpec {
 }
 
 export async function createWorkflow(person: Person, runtimeNames: readonly string[]): Promise<void> {
-  const spec = { jobs: withCall(person, randomJobs(person.dice, runtimeNames, extrasOf(person))) };
+  const spec = inGroups(person, withCall(person, randomJobs(person.dice, runtimeNames, extrasOf(person))));
   await person.create(workflows, { metadata: { name: person.name("workflow") }, spec });
 }
 
@@ -130,7 +142,7 @@ export async function createWorkflowRun(person: Person, runtimeNames: readonly s
   const source =
     workflow !== undefined || dice.chance(0.1)
       ? { workflowRef: { name: workflow?.metadata.name ?? "missing" } }
-      : { jobs: withCall(person, randomJobs(dice, [...runtimeNames, ...waits], extrasOf(person))) };
+      : inGroups(person, withCall(person, randomJobs(dice, [...runtimeNames, ...waits], extrasOf(person))));
   const extras = extrasOf(person);
   await person.create(workflowRuns, {
     metadata: { name: person.name("flow") },

@@ -1,10 +1,10 @@
+import { jsonEqual } from "#api/json.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Change } from "#apiserver/index.ts";
-import { equalJson } from "#kube/json.ts";
 import { resourceOf, type World } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
@@ -31,7 +31,7 @@ export function actionRules(world: World, report: Report): Rule {
     const fresh = (status.appliedActions ?? []).filter(({ uid }) => !known.has(uid));
     for (const record of fresh) checkRecord(subject, flow, record);
     const ages = fresh.map(({ uid, name }) => `${asked.get(uid)?.metadata.creationTimestamp} ${name}`);
-    if (!equalJson(ages, [...ages].sort())) report("actions are applied by age", subject, ages.join());
+    if (!jsonEqual(ages, [...ages].sort())) report("actions are applied by age", subject, ages.join());
     const applied = fresh.filter(({ outcome }) => outcome === "Succeeded").map(({ action }) => action);
     for (const { what, by } of effects(flow, old?.status)) {
       if (!by.some((verb) => applied.includes(verb)))
@@ -78,7 +78,7 @@ export function actionRules(world: World, report: Report): Rule {
     const { metadata, spec, status } = action;
     asked.set(metadata.uid, action);
     const before = old?.status?.phase ?? "Pending";
-    if (before !== "Pending" && !equalJson(old?.status, status))
+    if (before !== "Pending" && !jsonEqual(old?.status, status))
       report("an answer stays", `WorkflowAction ${metadata.name}`, JSON.stringify([old?.status, status]));
     if (status === undefined || status.phase === "Pending" || before !== "Pending") return;
     const { phase, reason = "" } = status;
@@ -135,8 +135,11 @@ function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | und
   if (status.suspended && !old?.suspended && !specSays) found.push({ what: "suspended", by: ["Suspend"] });
   if (!status.suspended && old?.suspended && !specSays) found.push({ what: "resumed", by: ["Resume"] });
   const { shutdown } = status;
-  // A run that is a job of another one ends with that.
-  const mayEndByItself = metadata.ownerReferences !== undefined;
+  // A run that is a job of another one ends with that, one in a concurrency group for a later one.
+  const isSuperseded =
+    status.concurrency?.some(({ job, phase }) => job === undefined && phase === "Cancelling") ||
+    (hasEnded(status.phase) && /took its place/.test(status.message ?? ""));
+  const mayEndByItself = metadata.ownerReferences !== undefined || isSuperseded;
   if (
     shutdown !== undefined &&
     !mayEndByItself &&

@@ -1,9 +1,9 @@
+import { jsonEqual } from "#api/json.ts";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal, retryOf } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import type { Change } from "#apiserver/index.ts";
-import { equalJson } from "#kube/json.ts";
 import { type ExecutionExit, type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 import type { Script } from "../script.ts";
 import { resourceOf, type World } from "../world.ts";
@@ -91,7 +91,7 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
         report("Succeeded means that the program exited with 0", subject, told);
       const script = scripts.get(executionKey(id));
       const names = (status.artifactRefs ?? []).map(({ name }) => name).sort();
-      if (!equalJson(names, [...(script?.artifacts ?? [])].sort())) {
+      if (!jsonEqual(names, [...(script?.artifacts ?? [])].sort())) {
         report("artifacts are those of the program", subject, `${script?.artifacts}, not ${names}`);
       }
     }
@@ -112,7 +112,7 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
   function checkOutputs({ phase, reason, outputs = {} }: RunStatus, subject: string, key: string): void {
     const written = phase === "Pending" ? {} : (scripts.get(key)?.outputs ?? {});
     const isWhole = phase === "Succeeded" || (phase === "Failed" && reason === "ExitNonZero");
-    if (equalJson(outputs, written) || (!isWhole && Object.keys(outputs).length === 0)) return;
+    if (jsonEqual(outputs, written) || (!isWhole && Object.keys(outputs).length === 0)) return;
     report("outputs are those of the program", subject, `${JSON.stringify(written)}, not ${JSON.stringify(outputs)}`);
   }
 

@@ -17,6 +17,7 @@ import { isActive } from "#machines/derive.ts";
 import { executionKey } from "#runtime/executor-client.ts";
 import { actionTtlSeconds } from "../components.ts";
 import type { World } from "../world.ts";
+import { waitsForTurn } from "./concurrency.ts";
 import type { PodFacts } from "./rule.ts";
 
 /**
@@ -93,20 +94,21 @@ function flowProblem(world: World, flow: WorkflowRun): string | undefined {
   const { status = { phase: "Pending" as const }, metadata, spec } = flow;
   const records = status.appliedActions?.map(({ name }) => name) ?? [];
   if (records.length > 0) return `WorkflowRun ${metadata.name} still has records of ${records.join()}`;
-  if (hasEnded(status.phase)) return undefined;
+  if (hasEnded(status.phase) || (status.phase !== "Stopping" && waitsForTurn(world, flow))) return undefined;
   const jobs = Object.entries(status.jobs ?? {});
   const active = jobs.filter(([, { phase }]) => isActive({ phase }));
   const isFull = active.length >= (spec.parallelism ?? Number.POSITIVE_INFINITY);
   const isSuspended = (status.phase === "Suspended" && status.suspended === true) || isHeld(world, flow);
   const stuck = jobs.filter(([id, job]) => {
-    if (job.phase === "Queued") return !isFull && !isSuspended;
+    if (job.phase === "Queued") return !isFull && !isSuspended && !waitsForTurn(world, flow, id);
     if (job.phase === "Suspended") return job.steps?.some(({ gate }) => gate?.deadline !== undefined);
     if (isSuspended && !job.steps?.some(isActive)) return false;
     return isActive({ phase: job.phase }) && !waits(world, flow, id, job);
   });
   // Jobs that clean up may wait like others.
   const mayWait = status.phase === "Running" || (status.phase === "Stopping" && status.reason === "Stopped");
-  if (stuck.length === 0 && (isSuspended || (mayWait && active.length > 0))) return undefined;
+  const isOpen = active.length > 0 || jobs.some(([id]) => waitsForTurn(world, flow, id));
+  if (stuck.length === 0 && (isSuspended || (mayWait && isOpen))) return undefined;
   return `WorkflowRun ${metadata.name} is ${status.phase}: ${stuck.map(([id, job]) => `${id} ${job.phase}`).join(", ")}`;
 }
 

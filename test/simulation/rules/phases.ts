@@ -1,9 +1,9 @@
+import { jsonEqual } from "#api/json.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Change } from "#apiserver/index.ts";
-import { equalJson } from "#kube/json.ts";
 import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { type TransitionTable, transitionTable } from "#machines/lib/transition-rules.ts";
@@ -60,7 +60,7 @@ export function phaseRules(report: Report): Rule {
     if ((next.attempt ?? 0) < (old?.attempt ?? 0))
       report("the attempt never falls", subject, `${old?.attempt} to ${next.attempt}`);
     const isReopened = (table.reopens[from] ?? []).includes(next.phase);
-    if (old !== undefined && terminal.has(from) && finalKinds.includes(name) && !isReopened && !equalJson(old, next)) {
+    if (old !== undefined && terminal.has(from) && finalKinds.includes(name) && !isReopened && !jsonEqual(old, next)) {
       report("what has ended does not change", subject, `${JSON.stringify(old)} to ${JSON.stringify(next)}`);
     }
   }

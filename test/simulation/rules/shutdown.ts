@@ -1,8 +1,8 @@
+import { jsonEqual } from "#api/json.ts";
 import type { JobStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Change } from "#apiserver/index.ts";
-import { equalJson } from "#kube/json.ts";
 import { isActive } from "#machines/derive.ts";
 import { resourceOf } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
@@ -49,7 +49,7 @@ export function shutdownRules(report: Report): Rule {
     for (const [id, job] of Object.entries(status.jobs ?? {})) {
       const before = old.jobs?.[id];
       const isAgain = !hasEnded(job.phase) && (job.attempt === undefined || job.attempt > (before?.attempt ?? 0));
-      if (!isAgain && !equalJson(before, job))
+      if (!isAgain && !jsonEqual(before, job))
         report("a job that is kept stays as it was", `${subject} job ${id}`, JSON.stringify([before, job]));
     }
   }

@@ -1,10 +1,10 @@
+import { jsonEqual } from "#api/json.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Change } from "#apiserver/index.ts";
-import { equalJson } from "#kube/json.ts";
 import { isActive, isBad } from "#machines/derive.ts";
 import { gateName } from "../people/workflows.ts";
 import { resourceOf, type World } from "../world.ts";
@@ -82,7 +82,7 @@ export function workflowRules(world: World, report: Report): Rule {
     }
     // The step of a Run that was deleted, or never came to be, has none.
     const told = step.exitCode === undefined ? (step.outputs ?? {}) : (run?.status?.outputs ?? {});
-    if (!equalJson(step.outputs ?? {}, told) || (Object.keys(told).length > 0 && run === undefined))
+    if (!jsonEqual(step.outputs ?? {}, told) || (Object.keys(told).length > 0 && run === undefined))
       report("outputs of a step are those of its Run", subject, says);
     if (
       isBad(step) &&
