@@ -159,7 +159,7 @@ test("the certificates of webhook and run-extension-api are of one authority, ma
     object?.type === "kubernetes.io/tls" ? (object.data["ca.crt"] ?? object.data["tls.crt"]) : undefined,
   ]);
   const found = bundles.filter((bundle) => bundle !== undefined);
-  expect(found.length).toBe(8);
+  expect(found.length).toBe(9);
   expect(new Set(found).size).toBe(1);
   const authority = new X509Certificate(Buffer.from(found[0], "base64"));
   for (const component of ["webhook", "run-extension-api"]) {
