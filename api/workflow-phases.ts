@@ -13,3 +13,7 @@ const ended: ReadonlySet<JobPhase | StepPhase | WorkflowRunPhase> = new Set([
 export function hasEnded(phase: WorkflowRunPhase | JobPhase | StepPhase | undefined): boolean {
   return phase !== undefined && ended.has(phase);
 }
+
+/** Whether the Run that a step names may still have to be created: its name is stored first, `startTime` once it was seen. */
+export const isUnconfirmed = (step: { readonly startTime?: string; readonly completionTime?: string }): boolean =>
+  step.startTime === undefined && step.completionTime === undefined;

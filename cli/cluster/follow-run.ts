@@ -3,7 +3,6 @@ import { runs } from "#api/resources.ts";
 import { fromStart } from "#client/logs/logs.ts";
 import { cancelRun, hasEnded } from "#client/runs/runs.ts";
 import { printable } from "#client/text.ts";
-import { StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -11,7 +10,7 @@ import { clusterError } from "./errors.ts";
 import { onInterrupt } from "./interrupt.ts";
 import { ItemWriter } from "./item-writer.ts";
 import { adviceFor, endOf, exitCodeOf } from "./run-end.ts";
-import { readLog } from "./run-logs.ts";
+import { isMissing, readLog } from "./run-logs.ts";
 import type { Session } from "./session.ts";
 import { tell } from "./several.ts";
 import { shellAdvice } from "./shell-advice.ts";
@@ -74,8 +73,7 @@ async function showOutput(name: string, session: Session, signal: AbortSignal): 
   } catch (thrown) {
     if (signal.aborted) return;
     // Of a Run that was deleted the watch tells.
-    const answer = thrown instanceof CliError ? thrown.cause : thrown;
-    if (answer instanceof StatusError && answer.code === 404) return;
+    if (isMissing(thrown)) return;
     const error = await clusterError(thrown, session);
     session.env.err.write(
       `krt: the output of Run ${name} cannot be shown: ${error instanceof Error ? error.message : error}\n`,

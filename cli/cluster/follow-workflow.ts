@@ -20,7 +20,7 @@ import { tailLines, unquoted } from "../progress/tails.ts";
 import { lacksOf } from "../progress/waits.ts";
 import { clusterError } from "./errors.ts";
 import { type Ending, onInterrupt } from "./interrupt.ts";
-import { readLog } from "./run-logs.ts";
+import { isMissing, readLog } from "./run-logs.ts";
 import type { Session } from "./session.ts";
 
 /**
@@ -151,11 +151,12 @@ class StepLogs {
   readonly #display: Display;
   readonly #session: Session;
   readonly #stopping = new AbortController();
-  readonly streams = new StepStreams((step) => this.#show(step));
+  readonly streams: StepStreams;
 
   constructor(display: Display, session: Session) {
     this.#display = display;
     this.#session = session;
+    this.streams = new StepStreams((step) => this.#show(step), session);
   }
 
   /** Shows what attempts have printed that nobody has watched. */
@@ -165,9 +166,10 @@ class StepLogs {
 
   stop(): void {
     this.#stopping.abort();
+    this.streams.stop();
   }
 
-  async #show({ runName, path, earlier }: StepRun): Promise<void> {
+  async #show({ runName, path, earlier, unconfirmed }: StepRun): Promise<void> {
     const { signal } = this.#stopping;
     const label = path.join("/");
     try {
@@ -176,7 +178,7 @@ class StepLogs {
         this.#display.log({ label, stream: item.stream, text: textOf(item) });
       }
     } catch (thrown) {
-      if (signal.aborted) return;
+      if (signal.aborted || (unconfirmed && isMissing(thrown))) return;
       const error = await clusterError(thrown, this.#session);
       this.#display.note(`The output of ${label} cannot be shown: ${error instanceof Error ? error.message : error}`);
     }

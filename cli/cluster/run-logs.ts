@@ -1,4 +1,6 @@
 import { createLogs, type LogItem, type RunLogOptions } from "#client/logs/logs.ts";
+import { isNotFound } from "#kube/transport.ts";
+import { CliError } from "../errors.ts";
 import { logError } from "./log-errors.ts";
 import type { Session } from "./session.ts";
 
@@ -35,3 +37,6 @@ async function* explained(items: AsyncIterable<LogItem>, told: (error: unknown) 
     throw told(error);
   }
 }
+
+/** Whether {@link readLog} has failed because there is no such Run. */
+export const isMissing = (thrown: unknown): boolean => isNotFound(thrown instanceof CliError ? thrown.cause : thrown);

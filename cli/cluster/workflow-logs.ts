@@ -14,7 +14,7 @@ import { recordText, separator, terminalText } from "../progress/log-line.ts";
 import { clusterError } from "./errors.ts";
 import { orderOf } from "./follow-workflow.ts";
 import { LogGoneError } from "./log-errors.ts";
-import { readLog } from "./run-logs.ts";
+import { isMissing, readLog } from "./run-logs.ts";
 import type { Session } from "./session.ts";
 import { tell } from "./several.ts";
 
@@ -143,6 +143,7 @@ class Printer {
       }
     } catch (thrown) {
       if (env.interrupted.aborted) return;
+      if (step.unconfirmed && isMissing(thrown)) return;
       const error = await clusterError(thrown, this.#session);
       if (!(error instanceof CliError)) throw error;
       this.code = exitCodes.failed;

@@ -32,7 +32,7 @@ export async function followSteps(
   place: Place,
 ): Promise<void> {
   const { name, namespace } = run.metadata;
-  const streams = new StepStreams(show);
+  const streams = new StepStreams(show, place);
   const caughtUp = streams.earlier(begun).then(onCaughtUp);
   let latest = run;
   const used = new UsedRunsWatch(place, () => streams.current(latest, used.runs(), attempt));
@@ -54,5 +54,6 @@ export async function followSteps(
     await streams.ended();
   } finally {
     used.stop();
+    streams.stop();
   }
 }

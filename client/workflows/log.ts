@@ -5,7 +5,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import type { LogOptions, OutputItem } from "#client/cluster/handle.ts";
 import type { Place } from "#client/place.ts";
 import { readRunLog } from "#client/runs/handle.ts";
-import { StatusError } from "#kube/transport.ts";
+import { isNotFound, StatusError } from "#kube/transport.ts";
 import { readFamily } from "./family.ts";
 import { followSteps } from "./follow-steps.ts";
 import { type StepRun, stepRuns } from "./step-runs.ts";
@@ -50,14 +50,14 @@ export async function* readWorkflowLog(
 
 /** A log that cannot be read is told in its place: the others are there. */
 async function* readStepLog(
-  { runName, path, attempt }: StepRun,
+  { runName, path, attempt, unconfirmed }: StepRun,
   place: Place,
   options: LogOptions,
 ): AsyncGenerator<OutputItem> {
   try {
     for await (const item of readRunLog(runName, place, options)) yield { ...item, step: path };
   } catch (error) {
-    if (options.signal?.aborted) return;
+    if (options.signal?.aborted || (unconfirmed && isNotFound(error))) return;
     if (!(error instanceof StatusError)) throw error;
     const time = new Date(place.clock.now()).toISOString();
     yield { step: path, attempt, time, stream: "system", message: `the output cannot be read: ${error.message}` };

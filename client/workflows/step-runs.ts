@@ -2,6 +2,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
+import { isUnconfirmed } from "#api/workflow-phases.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import { maxLevels } from "#workflows/uses.ts";
 
@@ -21,6 +22,8 @@ export interface StepRun {
   readonly attempt: number;
   /** Whether it belongs to an attempt that another one has followed. */
   readonly earlier: boolean;
+  /** The Run may not exist yet: a status names it before it is created. */
+  readonly unconfirmed: boolean;
 }
 
 /** What steps have run. */
@@ -73,8 +76,8 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
       const earlier = walk.earlier || attempt !== current;
       const name = attempt > 1 || attempt !== current ? attemptName(id, attempt) : id;
       const top = walk.top ?? { job: id, attempt };
-      const add = (runName: string, step: string) =>
-        steps.push({ runName, path: [...path, name, step], ...top, earlier });
+      const add = (runName: string, step: string, unconfirmed = false) =>
+        steps.push({ runName, path: [...path, name, step], ...top, earlier, unconfirmed });
       const isOf = (child: Child<KubeObject>) => child.job === id && child.attempt === attempt;
       if (status !== undefined && attempt === current) addCurrent(status, add);
       else for (const { object } of runs.filter(isOf).toSorted(byStart)) add(object.metadata.name, stepOf(object));
@@ -129,9 +132,13 @@ function attemptsOf(id: string, children: readonly Child<KubeObject>[], current:
   return [...all].toSorted((a, b) => a - b);
 }
 
-function addCurrent({ steps = [] }: JobStatus, add: (runName: string, step: string) => void): void {
+function addCurrent(
+  { steps = [] }: JobStatus,
+  add: (runName: string, step: string, unconfirmed: boolean) => void,
+): void {
   for (const step of steps) {
-    for (const { runName } of [step, ...(step.steps ?? [])]) if (runName !== undefined) add(runName, step.name);
+    for (const one of [step, ...(step.steps ?? [])])
+      if (one.runName !== undefined) add(one.runName, step.name, isUnconfirmed(one));
   }
 }
 

@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import {
   type Cluster,
@@ -85,6 +85,22 @@ test("a WorkflowRun tells of its jobs and steps", async () => {
   expect((await run.wait()).status.phase).toBe("Succeeded");
   expect(await run.artifacts()).toMatchObject([{ job: "build", name: "dist" }]);
   expect(await run.download("build/dist", { to: join(directory, "dist.tgz") })).toBe(join(directory, "dist.tgz"));
+});
+
+test("the output of a step is followed whose Run is created long after the status has named it", async () => {
+  const { faults } = server.cluster.api;
+  faults.onRequest = ({ verb, resource }) =>
+    verb === "create" && resource === "runs.kruntimes.io" ? { kind: "delay", ms: 300 } : undefined;
+  onTestFinished(() => {
+    faults.onRequest = undefined;
+  });
+  const steps = ["a", "b"].map((name) => ({ name, run: "echo late" }));
+  const run = await cluster.createWorkflowRun({ jobs: { j: { "runs-on": "bash", steps } } });
+  await expect
+    .poll(async () => (await run.get()).status?.jobs?.j?.steps?.[0]?.runName, { timeout: 30_000 })
+    .toBeDefined();
+  expect((await textOf(run.logs({ follow: false }))).join()).not.toContain("cannot be read");
+  expect(await textOf(run.logs())).toEqual(["j a late", "j b late"]);
 });
 
 test("the signal that a Run is created with cancels it; other signals end what they are given to, and not the Run", async () => {

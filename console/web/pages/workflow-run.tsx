@@ -2,6 +2,7 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { annotations } from "#api/labels.ts";
+import { isUnconfirmed } from "#api/workflow-phases.ts";
 import { lackOf } from "#client/workflows/tree-model.ts";
 import type { PlannedJob } from "#console/protocol.ts";
 import { ask, pathTo } from "../browser/api.ts";
@@ -187,7 +188,7 @@ function JobPanel({ namespace, name, id, job, steps, chosen }: JobProps) {
             answers={chosen.answers}
           />
         )}
-        {chosen?.runName !== undefined && (
+        {chosen?.runName !== undefined && !isUnconfirmed(chosen) && (
           <LogView
             key={`${chosen.runName} ${chosen.attempt}`}
             topic={{ namespace, name: chosen.runName }}
