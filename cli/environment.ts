@@ -40,7 +40,9 @@ export interface Repository {
   /** Commit, and branch where one is checked out. */
   readonly sha?: string;
   readonly branch?: string;
-  /** Address of `origin`. */
+  /** The one that `origin` names, else main or master where there is one. */
+  readonly defaultBranch?: string;
+  /** Address of `origin`, without a password or token: it is written into objects. */
   readonly origin?: string;
 }
 

@@ -3,7 +3,15 @@ import type { KubeObject } from "#api/meta.ts";
 import { workflows } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isBuiltIn } from "#workflows/github/actions.ts";
-import { type GithubFinding, isMap, type Map_, membersOf, type Surroundings } from "#workflows/github/model.ts";
+import { handingOn } from "#workflows/github/called.ts";
+import {
+  type GithubFinding,
+  isMap,
+  type Map_,
+  membersOf,
+  type Surroundings,
+  type WorkflowSpec,
+} from "#workflows/github/model.ts";
 import { isGithubWorkflow, translateWorkflow } from "#workflows/github/workflow.ts";
 import { namedLike } from "#workflows/runtime-name.ts";
 import type { InputFiles, Repository } from "../environment.ts";
@@ -77,13 +85,16 @@ export async function readGithub(
     scalar: () => undefined,
     line: (number) => lines[number - 1] ?? "",
   });
+  const called = await calledBy(value, repository, namespace, machines, files);
+  const specs = called
+    .flatMap((one) => one.manifests.slice(-1))
+    .map(({ object }) => [object.metadata.name, object.spec as WorkflowSpec] as const);
   const workflow = manifest(workflows as ResourceType<KubeObject>, {
     metadata: { name: translated.name, namespace },
-    spec: translated.spec,
+    spec: handingOn(translated.spec, new Map(specs)),
   });
   const machinesHere =
     machines !== "cluster" ? translated.runtimes.flatMap((name) => machineObjects(name, namespace, manifest)) : [];
-  const called = await calledBy(value, repository, namespace, machines, files);
   const { findings } = translated;
   return {
     manifests: [...machinesHere, ...called.flatMap((one) => one.manifests), workflow],
@@ -113,7 +124,12 @@ async function calledBy(
     if (!used.startsWith("./")) return undefined;
     const file = `${directory}/${used.slice(2)}`;
     const bytes = await files.read(file).catch(() => undefined);
-    return bytes && readGithub(file, new TextDecoder().decode(bytes), namespace, machines, files);
+    // Workflows that call each other are read once; their circle is told of when they are compiled.
+    const others = {
+      ...files,
+      read: (path: string) => (path === file ? Promise.reject(new Error("a circle")) : files.read(path)),
+    };
+    return bytes && readGithub(file, new TextDecoder().decode(bytes), namespace, machines, others);
   });
   return (await Promise.all(read)).filter((one) => one !== undefined);
 }
@@ -125,7 +141,10 @@ function originOf(path: string, origins: ReadonlyMap<string, string>): string {
   return from === undefined ? path.replace(/^spec\.?/, "") : `${to}${path.slice(from.length)}`;
 }
 
-function surroundings({ directory, sha = "", branch = "", origin = "" }: Repository, machines: Machines): Surroundings {
+function surroundings(
+  { directory, sha = "", branch = "", origin = "", defaultBranch = "main" }: Repository,
+  machines: Machines,
+): Surroundings {
   const [, server = "https://github.com", repository = directory.replace(/^.*\//, "")] =
     /^(https?:\/\/[^/]+)\/(.+?)(?:\.git)?\/?$/.exec(origin.replace(/^git@([^:]+):/, "https://$1/")) ?? [];
   const [owner = ""] = repository.split("/");
@@ -142,7 +161,7 @@ function surroundings({ directory, sha = "", branch = "", origin = "" }: Reposit
     run_number: "1",
     actor: "krt",
     triggering_actor: "krt",
-    "event.repository.default_branch": branch,
+    "event.repository.default_branch": defaultBranch,
     "event.repository.name": repository.replace(/^.*\//, ""),
     "event.ref": branch === "" ? "" : `refs/heads/${branch}`,
     "event.head_commit.id": sha,

@@ -58,12 +58,22 @@ export const systemFiles: InputFiles = {
         return undefined; // no repository, no commit, no origin, or no git
       }
     };
-    const [directory = start, sha, branch, origin] = await Promise.all([
+    const [directory = start, sha, branch, url, named, usual] = await Promise.all([
       git("rev-parse", "--show-toplevel"),
       git("rev-parse", "--verify", "-q", "HEAD"),
       git("symbolic-ref", "-q", "--short", "HEAD"),
       git("remote", "get-url", "origin"),
+      git("symbolic-ref", "-q", "refs/remotes/origin/HEAD"),
+      git("for-each-ref", "--count=1", "--format=%(refname:short)", "refs/heads/main", "refs/heads/master"),
     ]);
-    return { directory, ...(sha && { sha }), ...(branch && { branch }), ...(origin && { origin }) };
+    const origin = url?.replace(/^(https?:\/\/)[^/]*@/i, "$1");
+    const defaultBranch = named?.replace("refs/remotes/origin/", "") ?? usual;
+    return {
+      directory,
+      ...(sha && { sha }),
+      ...(branch && { branch }),
+      ...(defaultBranch && { defaultBranch }),
+      ...(origin && { origin }),
+    };
   },
 };

@@ -62,7 +62,7 @@ spec:
   jobs:
     a:
       runs-on: bash
-      timeout-minutes: 5
+      permissions: read-all
       steps:
         - name: one
           run: echo \${{ steps.two.outputs.x }}
@@ -107,7 +107,7 @@ test("what the API server refuses is told with file, line and advice, and nothin
   const { code, out, err, left } = await local("runtime.yaml", "refused.yaml");
   expect({ code, out, left }).toEqual({ code: 2, out: "", left: nothing });
   expect(err).toMatch(
-    /^refused\.yaml:9:7: Workflow refused: spec\.jobs\.a\.timeout-minutes: not supported\. .*\nkrt: 1 problem in the manifests; nothing was run\n$/,
+    /^refused\.yaml:9:7: Workflow refused: spec\.jobs\.a\.permissions: not supported\. .*\nkrt: 1 problem in the manifests; nothing was run\n$/,
   );
 });
 

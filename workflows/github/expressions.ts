@@ -5,15 +5,17 @@ export type Place = "condition" | "text" | "output";
 
 /** What the names of an expression are here. */
 export interface Names {
-  /** The value of `github.NAME`, of `vars.NAME` or of an input, as an expression; declares what it needs. */
-  input(context: "github" | "vars" | "inputs", path: readonly string[]): string;
+  /** The value of `github.NAME`, of `vars.NAME` or of an input (`event`: of the workflow, also in an action), as an expression; declares what it needs. */
+  input(context: "github" | "vars" | "inputs" | "event", path: readonly string[]): string;
   /** Whether `env.NAME` is written down somewhere around the place. */
   hasVariable(name: string): boolean;
   /** The value of a secret, as an expression. */
   secret(name: string): string;
+  /** Whether it is a step or a key of the matrix that the job does not have, which is null on GitHub; warns of it. */
+  isAbsent(context: string, member: string): boolean;
   /** The step with that `id`. */
   step(id: string): string;
-  /** `Linux`, `X64` and the like. */
+  /** `Linux` and the like. */
   readonly runner: Readonly<Record<string, string>>;
   /**
    * The expression for something that only the machine of the job knows, looked up by a step before; undefined where no step comes before.
@@ -35,6 +37,7 @@ const places: Readonly<Record<string, string>> = {
   "github.event_path": "GITHUB_EVENT_PATH",
   "github.env": "GITHUB_ENV",
   "github.path": "GITHUB_PATH",
+  "runner.arch": "RUNNER_ARCH",
   "runner.temp": "RUNNER_TEMP",
   "runner.tool_cache": "RUNNER_TOOL_CACHE",
   "runner.workspace": "RUNNER_WORKSPACE",
@@ -70,6 +73,11 @@ export function translateExpression(source: string, place: Place, names: Names):
     if (isCall && text.toLowerCase() === "hashfiles") {
       const close = tokens.indexOf(")", index);
       const patterns = tokens.slice(index, close).filter((each) => each.startsWith("'"));
+      if (tokens.slice(index + 1, close).some((each) => /^\w/.test(each)))
+        names.problem(
+          "hashFiles takes only patterns that are written out here",
+          "Write one that covers all cases, or use sha256sum in a step.",
+        );
       const files = patterns.map((each) => each.slice(1, -1).replaceAll("''", "'")).join("|");
       const isAll =
         tokens.slice(0, index).join("").trim() === "" &&
@@ -77,7 +85,7 @@ export function translateExpression(source: string, place: Place, names: Names):
           .slice(close + 1)
           .join("")
           .trim() === "";
-      out += onlyThere("hash", files, isAll ? place : "condition", names);
+      out += onlyThere("hash", files, isAll && !files.includes("@") ? place : "condition", names);
       index = close < 0 ? tokens.length : close;
     } else out += isCall ? text : translateName(text, place, names, source.trim() === text.trim());
   }
@@ -103,6 +111,7 @@ function translateName(text: string, place: Place, names: Names, isAll: boolean)
   const [context = "", first = "", ...rest] = path;
   const root = context.toLowerCase();
   if (first === "") return text;
+  if (names.isAbsent(root, first)) return "''";
   const there = (variable: string) => onlyThere("var", variable, isAll ? place : "condition", names);
   const known = places[`${root}.${first.toLowerCase()}`];
   if (known !== undefined) return there(known);
@@ -112,7 +121,9 @@ function translateName(text: string, place: Place, names: Names, isAll: boolean)
       if (first === "run_id") return "run.uid";
       if (first === "job") return "job.id";
       if (first === "run_attempt") return "run.attempt";
-      if (first === "event" && rest[0] === "inputs" && rest[1] !== undefined) return names.input("inputs", [rest[1]]);
+      // There they are texts, also those of the type boolean.
+      if (first === "event" && rest[0] === "inputs" && rest[1] !== undefined)
+        return `format('{0}', ${names.input("event", [rest[1]])})`;
       return names.input("github", [first, ...rest]);
     case "vars":
     case "inputs":

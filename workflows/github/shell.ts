@@ -1,6 +1,8 @@
 /** What a runner of GitHub gives the steps of a job, as a file that each of them reads first. Bash, as the scripts themselves. */
 
 import { podPaths } from "#api/pod-layout.ts";
+import { bash } from "./scripts/bash.ts";
+import { hashFiles } from "./scripts/patterns.ts";
 
 /** Where a Pod has our Node. */
 const own = podPaths.executor;
@@ -10,7 +12,7 @@ const home = '"$HOME/.github"';
 
 /** Once for the job: variables of the runner, beside those that the agent gives every step. */
 const runner = `GH=$HOME/.github; mkdir -p "$GH/temp" "$GH/tools"; echo "{}" > "$GH/event.json"; touch "$GITHUB_PATH"
-printf '%s\\n' GITHUB_ACTIONS=true RUNNER_OS=Linux "GITHUB_JOB=$JOB" "RUNNER_WORKSPACE=$PWD" "RUNNER_TEMP=$GH/temp" "RUNNER_TOOL_CACHE=$GH/tools" \\
+printf '%s\\n' GITHUB_ACTIONS=true RUNNER_OS=Linux "RUNNER_ARCH=$([ "$HOSTTYPE" = aarch64 ] && echo ARM64 || echo X64)" "GITHUB_JOB=$JOB" "RUNNER_WORKSPACE=$PWD" "RUNNER_TEMP=$GH/temp" "RUNNER_TOOL_CACHE=$GH/tools" \\
   "GITHUB_EVENT_PATH=$GH/event.json" "GITHUB_STATE=$GH/state" >> "$GITHUB_ENV"
 `;
 
@@ -31,38 +33,31 @@ gh_node() {
 `;
 
 /** Fills in what only this machine knows, in variables that came with the step. */
-const markers = String.raw`
-gh_hash() {
-  local IFS='|' pattern; local -a files=()
-  shopt -s globstar nullglob dotglob
-  for pattern in $1; do IFS=''; files+=($pattern); done
-  shopt -u globstar nullglob dotglob
-  [ ${"$"}{#files[@]} -eq 0 ] || for pattern in "${"$"}{files[@]}"; do [ -f "$pattern" ] && cat "$pattern"; done | sha256sum | cut -d " " -f 1
-}
+const markers = bash`
 for gh_name in $(compgen -e); do
-  gh_value=${"$"}{!gh_name} gh_words=""
+  gh_value=\${!gh_name} gh_words=""
   case $gh_value in text$'\037'* | glob$'\037'*) gh_words=1;; esac
   case $gh_value in *@krt-var:*@* | *@krt-hash:*@*) ;; *) continue;; esac
-  for gh_found in "${"$"}{gh_markers[@]}"; do while [[ $gh_value == *"$gh_found"* && $gh_found =~ @krt-(var|hash):([^@]*)@ ]]; do
-    gh_key=${"$"}{BASH_REMATCH[2]}
-    if [ "${"$"}{BASH_REMATCH[1]}" = var ]; then gh_new=${"$"}{!gh_key-}; else gh_new=$(gh_hash "$gh_key"); fi
+  for gh_found in "\${gh_markers[@]}"; do while [[ $gh_value == *"$gh_found"* && $gh_found =~ @krt-(var|hash):([^@]*)@ ]]; do
+    gh_key=\${BASH_REMATCH[2]}
+    if [ "\${BASH_REMATCH[1]}" = var ]; then gh_new=\${!gh_key-}; else gh_new=$(gh_hash "$gh_key"); fi
     # Several words of a script are several words here, too, and none is none.
-    if [ -n "$gh_words" ] && [ -z "${"$"}{gh_new//[[:space:]]/}" ]; then
+    if [ -n "$gh_words" ] && [ -z "\${gh_new//[[:space:]]/}" ]; then
       gh_alone=$'\037'$gh_found$'\037'
-      case $gh_value in *"$gh_alone"*) gh_value=${"$"}{gh_value%%"$gh_alone"*}$'\037'${"$"}{gh_value#*"$gh_alone"}; continue;; esac
+      case $gh_value in *"$gh_alone"*) gh_value=\${gh_value%%"$gh_alone"*}$'\037'\${gh_value#*"$gh_alone"}; continue;; esac
     fi
-    [ -z "$gh_words" ] || { read -r -d "" -a gh_list <<< "$gh_new" || true; printf -v gh_new "%s\037" "${"$"}{gh_list[@]}"; gh_new=${"$"}{gh_new%$'\037'}; }
-    gh_value=${"$"}{gh_value%%"$gh_found"*}${"$"}{gh_new//@krt-/@}${"$"}{gh_value#*"$gh_found"}
+    [ -z "$gh_words" ] || { read -r -d "" -a gh_list <<< "$gh_new" || true; printf -v gh_new "%s\037" "\${gh_list[@]}"; gh_new=\${gh_new%$'\037'}; }
+    gh_value=\${gh_value%%"$gh_found"*}\${gh_new//@krt-/@}\${gh_value#*"$gh_found"}
   done; done
   export "$gh_name=$gh_value"
   [ -n "$gh_words" ] || continue
-  declare -n gh_array=${"$"}{gh_name}_W; IFS=$'\037'; set -f; gh_array=(${"$"}{gh_value#*$'\037'}); set +f; unset IFS; unset -n gh_array
+  declare -n gh_array=\${gh_name}_W; IFS=$'\037'; set -f; gh_array=(\${gh_value#*$'\037'}); set +f; unset IFS; unset -n gh_array
 done
 unset gh_markers gh_name gh_value gh_found gh_key gh_new gh_words gh_list gh_alone
 `;
 
 /** The file `job.sh`. */
-const jobScript = [begin, markers].join("").trimStart();
+const jobScript = [begin, hashFiles, markers].join("").trimStart();
 
 /** The first step of a job: writes the file, for a job with these markers. */
 export function setUp(known: readonly string[]): string {

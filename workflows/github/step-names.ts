@@ -1,3 +1,4 @@
+import { hash8 } from "#api/hash.ts";
 import { type Map_, nameFrom } from "./model.ts";
 
 /** Names of steps by their `id`, and one that is free for each step. @param given names that stand, by position */
@@ -33,3 +34,6 @@ export function nameSteps(
 
 /** As object names have it: case makes no difference, and `_` is `-`. */
 const key = (name: string) => name.toLowerCase().replaceAll("_", "-");
+
+/** A name that was put together, short enough for a step and still its own. */
+export const fitted = (name: string): string => (name.length <= 60 ? name : `${name.slice(0, 51)}-${hash8(name)}`);

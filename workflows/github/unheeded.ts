@@ -1,4 +1,5 @@
 /** What a file of GitHub says and has no effect here. */
+import { isVariable } from "./inline.ts";
 import { isMap, type Map_, membersOf, minutes } from "./model.ts";
 
 const keys = {
@@ -19,6 +20,9 @@ function* strange(what: keyof typeof keys, value: unknown, before: string): Iter
   const known = heeded(what, value);
   for (const [key] of membersOf(value))
     if (!Object.hasOwn(known, key)) yield [before + key, `"${key}" is no key of a ${what} here`];
+  for (const [name] of what === "service" ? [] : membersOf(known.env))
+    if (!isVariable(name))
+      yield [`${before}env.${name}`, "only expressions get a value of such a name here, and no program"];
   const limit = known["timeout-minutes"];
   if (limit !== undefined && minutes(limit) === undefined)
     yield [`${before}timeout-minutes`, "only a number counts here"];

@@ -34,8 +34,10 @@ export class Uploads {
     const there = this.#uploads.filter((upload) => before.has(upload.job));
     const isWanted = wanted(name, pattern);
     const found = there.filter((upload) => isWanted(upload.name));
-    // A name that only the job knows: the one before it that leaves artifacts has it.
-    const computed = name?.includes("${{") ? there.slice(0, 1).map((upload) => ({ ...upload, name })) : [];
+    // A name that only the job knows: it is of the job that leaves one of that form.
+    const fits = wanted(undefined, name?.replace(/\$\{\{.*?\}\}/g, "*"));
+    const likely = [...found, ...there.filter((upload) => fits(upload.name)), ...there];
+    const computed = name?.includes("${{") ? likely.slice(0, 1).map((upload) => ({ ...upload, name })) : [];
     const all = computed.length > 0 ? computed : found;
     if (all.length === 0) {
       const names = [...new Set(there.map((upload) => upload.name))].join(", ") || "none";
@@ -92,4 +94,4 @@ function valueIn(row: unknown, path: string): string {
 
 /** Tells the script of `actions/download-artifact` where they lie. */
 export const stagedAt = (artifacts: NonNullable<StepSpec["artifacts"]>): Record<string, string> =>
-  artifacts.length === 0 ? {} : { STAGED: artifacts.map(({ path }) => path).join(" ") };
+  artifacts.length === 0 ? {} : { STAGED: artifacts.map(({ path }) => path).join("\n") };

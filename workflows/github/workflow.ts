@@ -1,6 +1,8 @@
+import { lacks } from "./absent.ts";
 import { isBuiltIn } from "./actions.ts";
 import type { Names } from "./expressions.ts";
 import { markersIn, translateCondition, translateText } from "./expressions.ts";
+import { withInlinedEnv } from "./inline.ts";
 import {
   type GithubFinding,
   isMap,
@@ -34,11 +36,12 @@ export const isGithubWorkflow = (value: unknown): value is Map_ =>
  * @param composite the definitions of actions that are at hand, by what `uses` says
  */
 export function translateWorkflow(
-  workflow: Map_,
+  written: Map_,
   file: string,
   around: Surroundings,
   composite: (uses: string) => Map_ | undefined = () => undefined,
 ): TranslatedWorkflow {
+  const workflow = withInlinedEnv(written);
   const findings: GithubFinding[] = [];
   const origins = new Map<string, string>();
   const inputs = new Inputs(workflow.on, {
@@ -64,10 +67,28 @@ export function translateWorkflow(
       unknownSecrets.add(name);
       return "''";
     },
-    input: (context, parts) => inputs.find(context, parts),
+    input: (context, parts) => {
+      if (context === "vars")
+        note(
+          path,
+          `vars.${parts[0]} is the empty text unless it is given`,
+          `Write --set vars_${parts[0]}=VALUE.`,
+          "warning",
+        );
+      return inputs.find(context === "event" ? "inputs" : context, parts);
+    },
+    isAbsent(context, member) {
+      const isAbsent = lacks(
+        membersOf(workflow.jobs).find(([id]) => id === path.split(".")[1])?.[1],
+        { context, member },
+        around,
+      );
+      if (isAbsent) note(path, `there is no ${context}.${member}: it is empty`, "Is that its name?", "warning");
+      return isAbsent;
+    },
     hasVariable: (name) => known.includes(name),
     step: (id) => byId.get(id.toLowerCase()) ?? id,
-    runner: { os: "Linux", arch: "X64", name: "krt", environment: "self-hosted", debug: "" },
+    runner: { os: "Linux", name: "krt", environment: "self-hosted", debug: "" },
     problem: (message, advice) => void note(path, message, advice),
   });
   const warn = (path: string, message: string) => note(path, message, "The workflow runs without it.", "warning");
@@ -98,7 +119,7 @@ export function translateWorkflow(
     const place = placeOf(job["runs-on"], strategy.matrix, around);
     for (const name of place.runtimes) runtimes.add(name);
     if (place.left !== undefined) {
-      const values = place.left.values.join(", ");
+      const values = place.left.labels.join(", ");
       note(
         `${path}.strategy.matrix`,
         `there is no machine for ${values} here: these combinations are left out`,
@@ -188,10 +209,19 @@ export function translateWorkflow(
   const github = namesAt("env", []);
   const env = {
     ...Object.fromEntries(
-      ["sha", "ref", "ref_name", "repository", "event_name", "actor", "server_url", "workflow"].map((name) => [
-        `GITHUB_${name.toUpperCase()}`,
-        `\${{ ${inputs.find("github", [name])} }}`,
-      ]),
+      [
+        "sha",
+        "ref",
+        "ref_name",
+        "ref_type",
+        "repository",
+        "repository_owner",
+        "event_name",
+        "actor",
+        "server_url",
+        "api_url",
+        "workflow",
+      ].map((name) => [`GITHUB_${name.toUpperCase()}`, `\${{ ${inputs.find("github", [name])} }}`]),
     ),
     GITHUB_RUN_ID: "${{ run.uid }}",
     GITHUB_RUN_ATTEMPT: "${{ run.attempt }}",

@@ -1,0 +1,65 @@
+on:
+  workflow_dispatch:
+    inputs:
+      flag: { type: boolean, default: true }
+env: { cache-name: dashed, ONE: file }
+jobs:
+  files:
+    continue-on-error: ${{ matrix.experimental }}
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - run: |
+          echo tree= $(git branch --show-current) $(grep -r . tree | sort)
+          echo "origin= ${{ github.server_url }} ${{ github.event.repository.default_branch }}"
+          echo "event= ${{ github.event.inputs.flag == 'true' }} ${{ inputs.flag == true }}"
+          echo "odd= ${{ env.cache-name }} [${{ matrix.none }}${{ steps.none.outputs.x }}]"
+          mkdir -p out/deep/z ~/kept; echo a > out/deep/a.txt; echo b > out/deep/z/b; echo c > ~/kept/c; touch out/deep/z/.hidden
+          ln -s deep/z out/link
+      - shell: bash
+        run: |
+          echo "hash= ${{ hashFiles('./out/deep/*', '!out/deep/z/') }}"
+          echo "hashes= ${{ hashFiles('none') == '' }} ${{ hashFiles('out/deep') == hashFiles('out/deep/**') }}"
+      - shell: bash -lu {0}
+        run: false; false | true; echo "shell= $? ${-//[^eu]/}"
+      - uses: actions/checkout@v4
+        continue-on-error: true
+        with: { path: other, ref: "--upload-pack=touch ~/ran;" }
+      - run: echo option= $(ls ~)
+      - uses: actions/upload-artifact@v4
+        with: { name: wild, path: "out/**/*.txt" }
+      - uses: actions/upload-artifact@v4
+        with: { name: two words, path: "out/\n!out/deep/a.txt" }
+      - uses: actions/upload-artifact@v4
+        with: { name: "${{ env.ONE }}", path: out/deep/z/b }
+      - id: miss
+        uses: actions/cache/restore@v4
+        with: { key: a/b, path: &kept "${{ github.workspace }}/out/deep/*\n!out/deep/z\n~/kept" }
+      - uses: actions/cache/save@v4
+        with: { key: "${{ steps.miss.outputs.cache-primary-key }}", path: *kept }
+  later:
+    needs: files
+    strategy:
+      matrix:
+        config: [{ os: ubuntu-latest }, { os: windows-latest }]
+    runs-on: ${{ matrix.config.os }}
+    steps:
+      - { id: near, uses: actions/cache/restore@v4, with: { key: a_b, restore-keys: a, path: *kept } }
+      - { id: other, uses: actions/cache/restore@v4, with: { key: a/b, path: elsewhere } }
+      - run: echo "cache= ${{ steps.near.outputs.cache-hit }} ${{ steps.near.outputs.cache-matched-key }} [${{ steps.other.outputs.cache-hit }}]" $(find . -type f) $(ls ~/kept)
+      - { uses: actions/download-artifact@v4, with: { path: ~/all } }
+      - run: cd ~/all; echo artifacts= $(find * -type f | sort)
+  composite:
+    runs-on: ubuntu-latest
+    continue-on-error: true
+    steps:
+      - uses: actions/checkout@v4
+      - { id: good, uses: ./, if: env.GO != 'no' }
+      - run: echo once= $(cat ~/seen) "${{ steps.good.outputs.code }}"; rm ~/seen
+      - { id: bad, uses: ./, with: { CODE: 3 }, continue-on-error: true }
+      - run: echo failed= $(cat ~/seen) "${{ steps.bad.outcome }}"; rm ~/seen; exit 1
+      - uses: ./
+      - { uses: ./, if: always(), name: a name that leaves no room for the names of the steps of its action }
+      - { if: always(), run: echo after= $(cat ~/seen) }
+  call:
+    uses: ./called.yml
