@@ -38,7 +38,7 @@ export const systemFiles: InputFiles = {
       execute("git", args, { timeout: 60_000, env: { ...process.env, GIT_TERMINAL_PROMPT: "0" } });
     try {
       await git("init", "-q", fetched);
-      await git("-C", fetched, "fetch", "-q", "--depth", "1", `${server}/${repository}`, ref);
+      await git("-C", fetched, "fetch", "-q", "--depth", "1", "--", `${server}/${repository}`, ref);
       await git("-C", fetched, "checkout", "-q", "FETCH_HEAD");
       await rename(fetched, directory);
       return `${directory}${path}`;

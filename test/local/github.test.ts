@@ -131,6 +131,7 @@ test("secrets come from variables and from a file as Windows saves it, and are m
   const job = `
     env: {A: "\${{ secrets.TOKEN }}", B: "\${{ secrets.ABSENT }}"}
     steps:
+      - {uses: ./.github/actions/prepare, with: {tool: sh}}
       - if: env.A != '' && env.B == ''
         env: {C: "\${{ env.A }}"}
         run: echo "$C \${#C}" \${{ secrets.Filed }} $(printf %s "\${{ secrets.FILED }}" | wc -c)

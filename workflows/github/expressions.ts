@@ -6,7 +6,7 @@ export type Place = "condition" | "text" | "output";
 /** What the names of an expression are here. */
 export interface Names {
   /** The value of `github.NAME`, of `vars.NAME` or of an input (`event`: of the workflow, also in an action), as an expression; declares what it needs. */
-  input(context: "github" | "vars" | "inputs" | "event", path: readonly string[]): string;
+  input(context: "github" | "vars" | "inputs" | "event", path: readonly string[], place?: Place): string;
   /** Whether `env.NAME` is written down somewhere around the place. */
   hasVariable(name: string): boolean;
   /** The value of a secret, as an expression. */
@@ -127,7 +127,7 @@ function translateName(text: string, place: Place, names: Names, isAll: boolean)
       return names.input("github", [first, ...rest]);
     case "vars":
     case "inputs":
-      return names.input(root, [first]);
+      return names.input(root, [first], isAll ? place : "condition");
     case "secrets":
       return names.secret(first);
     case "runner":

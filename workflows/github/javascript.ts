@@ -13,6 +13,11 @@ const wrapper = [
   "for(let at=0;at<lines.length;at++){const [,name,end]=/^([^=<]+)<<(.*)$/.exec(lines[at])??[];",
   'if(end!==undefined){const value=[];while(++at<lines.length&&lines[at]!==end)value.push(lines[at]);process.env["STATE_"+name]=value.join("\\n")}',
   'else{const cut=lines[at].indexOf("=");if(cut>0)process.env["STATE_"+lines[at].slice(0,cut)]=lines[at].slice(cut+1)}}',
+  // Older actions print their outputs.
+  "const write=process.stdout.write.bind(process.stdout),id=process.env.KRUNTIME_RUN_UID;",
+  "process.stdout.write=(text,...rest)=>{const [,name,value]=/^::set-output name=([^:,]+),?::(.*)\\n$/.exec(text)??[];",
+  'if(name)fs.appendFileSync(process.env.GITHUB_OUTPUT,[name+"<<"+id,value.replace(/%(0A|0D|25)/g,decodeURIComponent),id,""].join("\\n"));',
+  'return write(name?"":text,...rest)};',
   'import(require("url").pathToFileURL(main).href);',
 ].join("");
 

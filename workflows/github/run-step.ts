@@ -54,7 +54,7 @@ export function scriptOf(
     };
   }
   const where = directory === undefined ? undefined : translateText(String(directory), names);
-  const run = `${prelude(where)}${optionsOf(words, names)}${translateScript(text, names)}`;
+  const run = `${prelude(where)}${text.includes("::set-output") ? "gh_set_output; " : ""}${optionsOf(words, names)}${translateScript(text, names)}`;
   // `bash` by name lets a pipe fail with any of its commands; without a name it does not.
   return { ...given, ...(shell !== undefined && program === "bash" && { shell }), run };
 }

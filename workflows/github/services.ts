@@ -9,7 +9,7 @@ if command -v "$program" > /dev/null; then
 elif docker info > /dev/null 2>&1; then
   name=krt-$KRUNTIME_RUN_UID; inside=(docker exec "$name"); given=()
   for one in $SERVICE_PORTS; do given+=(-p "$one"); done; for one in $SERVICE_VARIABLES; do given+=(-e "$one"); done
-  docker run -d --rm --name "$name" "\${given[@]}" "$SERVICE_IMAGE" > /dev/null
+  docker run -d --rm --name "$name" "\${given[@]}" -- "$SERVICE_IMAGE" > /dev/null
   (trap 'docker rm -f "$name"' EXIT; docker logs -f "$name") > "$log" 2>&1 & pid=$!
 fi
 listens() { (exec 3<> "/dev/tcp/127.0.0.1/$port") 2> /dev/null; }

@@ -56,13 +56,27 @@ done
 unset gh_markers gh_name gh_value gh_found gh_key gh_new gh_words gh_list gh_alone
 `;
 
-/** The file `job.sh`. */
-const jobScript = [begin, hashFiles, markers].join("").trimStart();
+/** After `gh_set_output`, `echo "::set-output name=A::B"` writes an output: GitHub has deprecated that, and still does it. */
+const setOutput = bash`
+gh_set_output() {
+  echo() {
+    [[ $* =~ ^::set-output\ name=([^:]+)::(.*)$ ]] || { builtin echo "$@"; return; }
+    local value=\${BASH_REMATCH[2]//%0A/$'\n'}; value=\${value//%0D/$'\r'}
+    printf '%s<<%s\n%s\n%s\n' "\${BASH_REMATCH[1]}" "$KRUNTIME_RUN_UID" "\${value//%25/%}" "$KRUNTIME_RUN_UID" >> "$GITHUB_OUTPUT"
+  }
+}
+`;
 
-/** The first step of a job: writes the file, for a job with these markers. */
-export function setUp(known: readonly string[]): string {
+/** The file `job.sh`. */
+const jobScript = [begin, hashFiles, setOutput, markers].join("").trimStart();
+
+/** The first step of a job: writes the file, for a job with these markers. @param placed variables with one, which are filled in for all steps */
+export function setUp(known: readonly string[], placed: readonly string[]): string {
   const list = known.map((one) => `'${one.replaceAll("'", "'\\''")}'`).join(" ");
-  return `${runner}cat > ${home}/job.sh <<'END OF JOB'\ngh_markers=(${list})\n${jobScript}END OF JOB\n`;
+  const filled = placed
+    .map((name) => `printf '${name}<<END OF VALUE\\n%s\\nEND OF VALUE\\n' "$${name}" >> "$GITHUB_ENV"\n`)
+    .join("");
+  return `${runner}cat > ${home}/job.sh <<'END OF JOB'\ngh_markers=(${list})\n${jobScript}END OF JOB\n${filled && prelude()}${filled}`;
 }
 
 /**

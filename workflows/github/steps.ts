@@ -1,7 +1,6 @@
 import { builtInOf, ignoredInputs, type Scripted } from "./actions.ts";
 import { asOneStep } from "./composite.ts";
 import { asExpression, type Names, type Place, translateCondition, translateText } from "./expressions.ts";
-import { isVariable } from "./inline.ts";
 import { isJavascript, javascriptCommand } from "./javascript.ts";
 import { isMap, type Map_, membersOf, minutes, type StepSpec } from "./model.ts";
 import { Questions } from "./questions.ts";
@@ -9,6 +8,7 @@ import { type RunDefaults, scriptOf, shellOf } from "./run-step.ts";
 import { prelude } from "./shell.ts";
 import { fitted, nameSteps } from "./step-names.ts";
 import { stagedAt } from "./uploads.ts";
+import { isVariable } from "./variables.ts";
 
 /** What the steps of a job stand in. */
 export interface StepsAround {
@@ -109,10 +109,9 @@ function translateAction(step: Map_, head: Head, around: StepsAround): ReturnTyp
     return { steps: [], after: [] };
   }
   const [declared, given] = [inLowerCase(definition?.inputs), inLowerCase(step.with)];
-  const valueOfInput = (input: string) => {
+  const valueOfInput = (input: string, place?: Place) => {
     const value = given[input] ?? (isMap(declared[input]) ? declared[input].default : undefined) ?? "";
-    // The steps of a composite action may compare it, so it is looked up before them.
-    return translateText(String(value), names, undefined, isLocal ? "text" : "output");
+    return translateText(String(value), names, undefined, place);
   };
   const outerEnv = { ...head.env, RUNNER_ACTION: String(definition?.place) };
   if (isLocal) {
@@ -132,9 +131,9 @@ function translateAction(step: Map_, head: Head, around: StepsAround): ReturnTyp
         problem: (message, advice) => outer.problem(`${uses}: ${message}`, advice),
         isAbsent: (context, member) => context !== "steps" && outer.isAbsent(context, member),
         step: (id) => prefixed(byId.get(id.toLowerCase()) ?? id),
-        input: (context, parts) =>
+        input: (context, parts, place) =>
           context === "inputs"
-            ? asExpression(valueOfInput(parts[0]?.toLowerCase() ?? ""))
+            ? asExpression(valueOfInput(parts[0]?.toLowerCase() ?? "", place))
             : outer.input(context, parts),
       };
     },

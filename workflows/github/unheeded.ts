@@ -1,6 +1,7 @@
 /** What a file of GitHub says and has no effect here. */
-import { isVariable } from "./inline.ts";
+
 import { isMap, type Map_, membersOf, minutes } from "./model.ts";
+import { isVariable } from "./variables.ts";
 
 const keys = {
   workflow: "name run-name on true permissions concurrency env defaults jobs",

@@ -34,14 +34,19 @@ export class Uploads {
     const there = this.#uploads.filter((upload) => before.has(upload.job));
     const isWanted = wanted(name, pattern);
     const found = there.filter((upload) => isWanted(upload.name));
-    // A name that only the job knows: it is of the job that leaves one of that form.
-    const fits = wanted(undefined, name?.replace(/\$\{\{.*?\}\}/g, "*"));
-    const likely = [...found, ...there.filter((upload) => fits(upload.name)), ...there];
-    const computed = name?.includes("${{") ? likely.slice(0, 1).map((upload) => ({ ...upload, name })) : [];
+    // Where only a job knows a name, it is of the one that leaves an artifact of that form.
+    const alike = there.filter((upload) => name && (mayBe(name, upload.name) || mayBe(upload.name, name)));
+    const likely = name?.includes("${{") ? [...found, ...alike, ...there] : found.length === 0 ? alike : [];
+    const computed = likely.slice(0, 1).map((upload) => ({ ...upload, name: name ?? "" }));
     const all = computed.length > 0 ? computed : found;
     if (all.length === 0) {
       const names = [...new Set(there.map((upload) => upload.name))].join(", ") || "none";
       problem(`no job before this one leaves the artifact ${name ?? pattern ?? ""}`, `There are: ${names}.`);
+    }
+    const unknown = computed.length === 0 && found.find((upload) => /\$\{\{(?!\s*(inputs|run)\.)/.test(upload.name));
+    if (unknown) {
+      problem(`the name of the artifact ${unknown.name} is not known before its job runs`, "Download it by its name.");
+      return [];
     }
     const taken = this.#taken.get(job) ?? new Set();
     for (const upload of all) taken.add(upload.job);
@@ -70,15 +75,18 @@ function wanted(name: string | undefined, pattern: string | undefined): (text: s
   return (text) => expression.test(text);
 }
 
+const mayBe = (template: string, name: string) => wanted(undefined, template.replace(/\$\{\{.*?\}\}/g, "*"))(name);
+
 function uploadsOf(id: string, job: Map_): Upload[] {
   const steps = (Array.isArray(job.steps) ? job.steps : [])
     .filter(isMap)
     .filter(({ uses }) => /^actions\/upload-artifact(@|$)/.test(String(uses)));
   if (steps.length === 0) return [];
   const matrix = isMap(job.strategy) && isMap(job.strategy.matrix) ? expandMatrix(id, job.strategy.matrix) : undefined;
-  const rows = matrix?.ok === true ? matrix.instances.map(({ values }) => values) : [{}];
+  const rows = matrix?.ok === true ? matrix.instances.map(({ values }) => values) : undefined;
   return steps.flatMap((step) => {
     const name = String(isMap(step.with) ? (step.with.name ?? "artifact") : "artifact");
+    if (rows === undefined) return [{ job: id, name }];
     const names = rows.map((row) =>
       name.replace(/\$\{\{\s*matrix\.([\w.-]+)\s*\}\}/g, (_, path: string) => valueIn(row, path)),
     );

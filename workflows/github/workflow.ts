@@ -1,8 +1,6 @@
 import { lacks } from "./absent.ts";
-import { isBuiltIn } from "./actions.ts";
 import type { Names } from "./expressions.ts";
 import { markersIn, translateCondition, translateText } from "./expressions.ts";
-import { withInlinedEnv } from "./inline.ts";
 import {
   type GithubFinding,
   isMap,
@@ -24,6 +22,7 @@ import { nameSteps } from "./step-names.ts";
 import { envOf, type PlacedStep, type StepsAround, translateStep } from "./steps.ts";
 import { heeded, unheeded } from "./unheeded.ts";
 import { Uploads } from "./uploads.ts";
+import { fixedIn, placedIn, withInlinedEnv } from "./variables.ts";
 
 /** Whether a YAML document is a workflow of GitHub Actions, and none of our objects. */
 export const isGithubWorkflow = (value: unknown): value is Map_ =>
@@ -143,11 +142,9 @@ export function translateWorkflow(
       };
       continue;
     }
-    const own = [...variables, ...membersOf(job.env).map(([name]) => name)];
     const steps = (Array.isArray(job.steps) ? job.steps : []).filter(isMap);
     const { names, byId } = nameSteps(steps);
-    // What a step writes to $GITHUB_ENV wins over what the file says.
-    const fixed = own.filter((name) => !steps.some((step) => mayWrite(step, name)));
+    const fixed = fixedIn([workflow, job], steps);
     const stepsAround: StepsAround = {
       names: (at, more, ask) => namesAt(at, [...fixed, ...more], byId, ask),
       defaults: { ...runDefaults(workflow), ...runDefaults(job) },
@@ -217,6 +214,7 @@ export function translateWorkflow(
         "repository",
         "repository_owner",
         "event_name",
+        "run_number",
         "actor",
         "server_url",
         "api_url",
@@ -231,7 +229,13 @@ export function translateWorkflow(
   for (const [id, job] of Object.entries(jobs)) {
     const [first, ...others] = job.steps ?? [];
     if (first?.name === "set-up-job")
-      jobs[id] = { ...job, steps: [{ ...first, run: setUp(markersIn([env, job])) }, ...others] };
+      jobs[id] = {
+        ...job,
+        steps: [
+          { ...first, run: setUp(markersIn([env, job]), placedIn(workflow, (workflow.jobs as Map_)[id])) },
+          ...others,
+        ],
+      };
   }
   const outputs = outputsOf(workflow.on, github);
   const whole = ["run-name", "concurrency"]
@@ -264,12 +268,6 @@ function outputsOf(on: unknown, names: Names): WorkflowSpec["outputs"] {
     isMap(output) ? [[name, { value: translateText(String(output.value ?? ""), names) }] as const] : [],
   );
   return all.length === 0 ? undefined : Object.fromEntries(all);
-}
-
-/** Whether a step may give a variable another value for those after it; an action that is not built in may do anything. */
-function mayWrite({ run, uses }: Map_, name: string): boolean {
-  if (typeof run === "string") return run.includes("GITHUB_ENV") && run.includes(name);
-  return typeof uses === "string" && !isBuiltIn(uses);
 }
 
 function headOf(job: Map_, names: Names): Partial<JobSpec> {

@@ -2,7 +2,7 @@ on:
   workflow_dispatch:
     inputs:
       flag: { type: boolean, default: true }
-env: { cache-name: dashed, ONE: file }
+env: { cache-name: dashed, ONE: file, OUT: "${{ github.workspace }}/out" }
 jobs:
   files:
     continue-on-error: ${{ matrix.experimental }}
@@ -20,6 +20,12 @@ jobs:
         run: |
           echo "hash= ${{ hashFiles('./out/deep/*', '!out/deep/z/') }}"
           echo "hashes= ${{ hashFiles('none') == '' }} ${{ hashFiles('out/deep') == hashFiles('out/deep/**') }}"
+      - { id: old, run: 'echo "::set-output name=a::50%25"' }
+      - { id: older, uses: ./old }
+      - run: echo "printed= ${{ steps.old.outputs.a }} ${{ steps.older.outputs.a }}"
+      - if: startsWith(env.OUT, '/')
+        shell: python
+        run: import os; print("placed=", os.path.isdir(os.environ["OUT"]))
       - shell: bash -lu {0}
         run: false; false | true; echo "shell= $? ${-//[^eu]/}"
       - uses: actions/checkout@v4
@@ -61,5 +67,18 @@ jobs:
       - uses: ./
       - { uses: ./, if: always(), name: a name that leaves no room for the names of the steps of its action }
       - { if: always(), run: echo after= $(cat ~/seen) }
+  computed:
+    runs-on: ubuntu-latest
+    strategy:
+      matrix: { n: "${{ fromJSON('[1, 2]') }}" }
+    steps:
+      - run: echo ${{ matrix.n }} > n
+      - { uses: actions/upload-artifact@v4, with: { name: "n-${{ matrix.n }}", path: n } }
+  second:
+    needs: [files, computed]
+    runs-on: ubuntu-latest
+    steps:
+      - { uses: actions/download-artifact@v4, with: { name: n-2 } }
+      - run: echo second= $(cat n)
   call:
     uses: ./called.yml

@@ -1,3 +1,5 @@
+/** Where the value of `${{ env.NAME }}` comes from. */
+import { isBuiltIn } from "./actions.ts";
 import { isMap, type Map_, membersOf } from "./model.ts";
 
 /** Whether a shell takes it as the name of a variable; `cache-name` serves expressions only. */
@@ -27,4 +29,30 @@ function inline(value: unknown, outer: Map_, isArtifact: boolean): unknown {
   return Object.fromEntries(
     membersOf(value).map(([key, member]) => [key, key === "env" ? own : inline(member, env, namesOne(key))]),
   );
+}
+
+/** Variables of a workflow and its job with the path of the workspace in them, which is known when the job has begun. */
+export const placedIn = (...all: readonly unknown[]): string[] =>
+  all
+    .filter(isMap)
+    .flatMap(({ env }) => membersOf(env))
+    .flatMap(([name, value]) => (isVariable(name) && /\$\{\{\s*github\.workspace/.test(String(value)) ? [name] : []));
+
+/** Variables that keep the value of the file: no step writes them to $GITHUB_ENV, or they hold a secret, which no step could look up as an output. */
+export function fixedIn(all: readonly Map_[], steps: readonly Map_[]): string[] {
+  const placed = placedIn(...all);
+  return all
+    .flatMap(({ env }) => membersOf(env))
+    .filter(
+      ([name, value]) =>
+        /\$\{\{\s*secrets\./.test(String(value)) ||
+        !(placed.includes(name) || steps.some((step) => mayWrite(step, name))),
+    )
+    .map(([name]) => name);
+}
+
+/** Whether a step may give a variable another value for those after it; an action that is not built in may do anything. */
+function mayWrite({ run, uses }: Map_, name: string): boolean {
+  if (typeof run === "string") return run.includes("GITHUB_ENV") && run.includes(name);
+  return typeof uses === "string" && !isBuiltIn(uses);
 }

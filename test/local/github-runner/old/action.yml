@@ -1,0 +1,1 @@
+runs: { using: node12, main: main.mjs }
