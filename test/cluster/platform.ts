@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { expect, inject, onTestFailed } from "vitest";
+import { afterEach, inject } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { New } from "#api/meta.ts";
@@ -194,16 +194,24 @@ export async function podsOf(client: Client, namespace: string, runtime: string)
   return items.filter((pod) => pod.metadata.deletionTimestamp === undefined);
 }
 
+/** Of the whole file: among concurrent tests there is no current one. */
+const unsuccessful: Promise<string>[] = [];
+
+afterEach(async ({ task }) => {
+  if (task.result?.state === "fail") process.stderr.write((await Promise.all(unsuccessful.splice(0))).join(""));
+});
+
 /** Resolves with the Run when it has ended, however it did. A test that fails shows status and output of those without success. */
 export async function finished(client: Client, { metadata }: New<Run>, ms?: number): Promise<Run> {
   const run = await until(client, runs, metadata, ({ status }) => status?.completionTime !== undefined, ms);
-  if (run.status?.phase === "Succeeded" || expect.getState().currentTestName === undefined) return run;
+  if (run.status?.phase === "Succeeded") return run;
   // Now: the namespace is gone when the test is over.
   const path = `/apis/logs.kruntimes.io/v1alpha1/namespaces/${metadata.namespace}/runs/${metadata.name}/log`;
   const output = client.transport.request({ method: "GET", path, timeoutMs: 5000 }).catch(String);
-  onTestFailed(
-    async () =>
-      void process.stderr.write(`Run ${metadata.name}: ${JSON.stringify({ ...run.status, output: await output })}\n`),
+  unsuccessful.push(
+    output.then(
+      (printed) => `Run ${metadata.namespace}/${metadata.name}: ${JSON.stringify({ ...run.status, printed })}\n`,
+    ),
   );
   return run;
 }
