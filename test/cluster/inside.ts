@@ -36,17 +36,22 @@ export async function signalAgent(pod: PodRef, signal: "SIGSTOP" | "SIGCONT"): P
 }
 
 /**
- * Waits inside of the Pod until the agent has begun to remove what is in a directory, and kills it there and then.
+ * Lets an agent that was stopped go on until it has begun to remove what is in a directory, and kills it there and then.
  * @returns how many of the entries were left at that moment
  */
 export async function crashWhileRemoving(pod: PodRef, directory: string): Promise<number> {
   const program = `
-    const count = () => { try { return fs.readdirSync("${directory}").length; } catch { return 0; } };
-    const all = count(), until = Date.now() + 60000;
-    let left = all;
-    while (left === all && Date.now() < until) left = count();
-    fs.writeSync(1, "left " + left);
-    process.kill(agent, "SIGKILL");
+    fs.watch("${directory}", (event) => {
+      if (event !== "rename") return;
+      process.kill(agent, "SIGSTOP");
+      const left = fs.readdirSync("${directory}").length;
+      if (left === all) return process.kill(agent, "SIGCONT");
+      fs.writeSync(1, "left " + left);
+      process.kill(agent, "SIGKILL");
+      process.exit();
+    });
+    const all = fs.readdirSync("${directory}").length;
+    process.kill(agent, "SIGCONT");
   `;
   const { stdout, stderr } = await besideAgent(pod, program);
   const left = /^left (\d+)/.exec(stdout)?.[1];

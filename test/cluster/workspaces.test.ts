@@ -323,9 +323,10 @@ test.concurrent("an agent that crashes while it removes a workspace finishes tha
   ].join("\n");
   await here.does("fill", "doomed", fill);
   const all = (await inPod(on, "find /workspace -path '*/doomed' -prune -o -printf '%p %y %m %s\\n' | sort")).trim();
-  const killed = crashWhileRemoving(on, `${directory("doomed")}/many`);
+  // Or it may be done before anybody looks.
+  await signalAgent(on, "SIGSTOP");
   await here.delete("doomed");
-  const left = await killed;
+  const left = await crashWhileRemoving(on, `${directory("doomed")}/many`);
   expect(left).toBeGreaterThan(0);
   expect(left).toBeLessThan(20_000);
   await here.gone("doomed");
