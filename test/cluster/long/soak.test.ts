@@ -68,9 +68,7 @@ test("memory stays flat; files and processes come back to what they were", {
     `${batches * 6} Runs; MiB:\n${rows.map(({ name, least }) => `${name} ${least.join(" ")}\n`).join("")}`,
   );
   expect(new Set(rows.map(({ name }) => name)).size).toBe(6);
-  // V8 gives memory back when there is little to do, and takes it again: growth is what passes the whole first half.
-  for (const { name, least } of rows)
-    expect.soft(least.at(-1), name).toBeLessThan(Math.max(...least.slice(0, 3)) * 1.15);
+  for (const { name, least } of rows) expect.soft(least.at(-1), name).toBeLessThan((least[2] ?? 0) * 1.15);
   const more = ({ processes, programs } = sample()) => ({
     processes: Math.max(0, processes - first.processes),
     files: programs.filter(({ pid, files }) => files > (first.programs.find((then) => then.pid === pid)?.files ?? 0)),
