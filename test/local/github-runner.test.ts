@@ -40,6 +40,7 @@ test.each([
   ["a variable with a dash has its value, and what is not there is empty", "odd", "dashed []"],
   ["outputs that are printed count", "printed", "50% 60%"],
   ["a variable with the workspace is a path for conditions and for Python, too", "placed", "True"],
+  ["no line of a value ends it", "whole", "true"],
   ["inputs of the event are texts", "event", "true true"],
   ["hashFiles hashes the hashes of what is not excluded", "hash", hash("sha256", hash("sha256", "a\n", "buffer"))],
   ["hashFiles of nothing is empty, and of a directory that of its files", "hashes", "true true"],
@@ -70,4 +71,8 @@ test.each([
   await writeFile(join(cwd, "wrong.yml"), `on: push\njobs: {j: ${job}}`);
   const { code, out, err } = await krt(["workflow", "lint", "wrong.yml"], { cwd });
   expect([code, out + err]).toEqual([2, expect.stringMatching(said)]);
+});
+
+test("it is said that the time limit of a composite action is one for each of its steps", () => {
+  expect(printed).toContain("timeout-minutes: there is no limit for the whole action");
 });

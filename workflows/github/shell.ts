@@ -56,26 +56,29 @@ done
 unset gh_markers gh_name gh_value gh_found gh_key gh_new gh_words gh_list gh_alone
 `;
 
+/** `gh_put NAME VALUE` prints an entry of $GITHUB_OUTPUT or $GITHUB_ENV. It ends with the UID of the Run, which no earlier value can hold. */
+const put = bash`
+gh_put() { printf '%s<<%s\n%s\n%s\n' "$1" "$KRUNTIME_RUN_UID" "$2" "$KRUNTIME_RUN_UID"; }
+`;
+
 /** After `gh_set_output`, `echo "::set-output name=A::B"` writes an output: GitHub has deprecated that, and still does it. */
 const setOutput = bash`
 gh_set_output() {
   echo() {
     [[ $* =~ ^::set-output\ name=([^:]+)::(.*)$ ]] || { builtin echo "$@"; return; }
     local value=\${BASH_REMATCH[2]//%0A/$'\n'}; value=\${value//%0D/$'\r'}
-    printf '%s<<%s\n%s\n%s\n' "\${BASH_REMATCH[1]}" "$KRUNTIME_RUN_UID" "\${value//%25/%}" "$KRUNTIME_RUN_UID" >> "$GITHUB_OUTPUT"
+    gh_put "\${BASH_REMATCH[1]}" "\${value//%25/%}" >> "$GITHUB_OUTPUT"
   }
 }
 `;
 
 /** The file `job.sh`. */
-const jobScript = [begin, hashFiles, setOutput, markers].join("").trimStart();
+const jobScript = [begin, hashFiles, put, setOutput, markers].join("").trimStart();
 
 /** The first step of a job: writes the file, for a job with these markers. @param placed variables with one, which are filled in for all steps */
 export function setUp(known: readonly string[], placed: readonly string[]): string {
   const list = known.map((one) => `'${one.replaceAll("'", "'\\''")}'`).join(" ");
-  const filled = placed
-    .map((name) => `printf '${name}<<END OF VALUE\\n%s\\nEND OF VALUE\\n' "$${name}" >> "$GITHUB_ENV"\n`)
-    .join("");
+  const filled = placed.map((name) => `gh_put ${name} "$${name}" >> "$GITHUB_ENV"\n`).join("");
   return `${runner}cat > ${home}/job.sh <<'END OF JOB'\ngh_markers=(${list})\n${jobScript}END OF JOB\n${filled && prelude()}${filled}`;
 }
 
@@ -99,7 +102,7 @@ export interface Question {
 export function lookUp(questions: readonly Question[]): string {
   const lines = questions.map(({ kind, name }, index) => {
     const value = kind === "var" ? `"\${${name}-}"` : `"$(gh_hash '${name.replaceAll("'", "")}')"`;
-    return `printf 'value-${index}<<END OF VALUE\\n%s\\nEND OF VALUE\\n' ${value} >> "$GITHUB_OUTPUT"`;
+    return `gh_put value-${index} ${value} >> "$GITHUB_OUTPUT"`;
   });
   return `${prelude()}${lines.join("\n")}\n`;
 }

@@ -118,6 +118,11 @@ function translateAction(step: Map_, head: Head, around: StepsAround): ReturnTyp
     const values = Object.keys({ ...declared, ...given }).map((input) => [input, valueOfInput(input)] as const);
     return javascriptSteps({ ...head, env: outerEnv }, runs ?? {}, values);
   }
+  if (common.timeout !== undefined)
+    around.warn(
+      `${path}.timeout-minutes`,
+      "there is no limit for the whole action here, only this one for each of its steps",
+    );
   const inner = (Array.isArray(runs?.steps) ? runs.steps : []).filter(isMap);
   const { names: innerNames, byId } = nameSteps(inner);
   const prefixed = (own: string | undefined) => fitted(`${name}-${own}`);
@@ -146,10 +151,7 @@ function translateAction(step: Map_, head: Head, around: StepsAround): ReturnTyp
   );
   // Its outputs are those of a step with the name that the job knows.
   const env = Object.fromEntries(outputs.map(([, value], index) => [`OUTPUT_${index}`, value]));
-  const lines = outputs.map(
-    ([output], index) =>
-      `printf '${output}<<END OF VALUE\\n%s\\nEND OF VALUE\\n' "$OUTPUT_${index}" >> "$GITHUB_OUTPUT"`,
-  );
+  const lines = outputs.map(([output], index) => `gh_put '${output}' "$OUTPUT_${index}" >> "$GITHUB_OUTPUT"`);
   const run = `${prelude()}${lines.join("\n") || "true"}\n`;
   const last: StepSpec = { name, ...common, shell: "bash", env: { ...outerEnv, ...env }, run };
   return { steps: asOneStep(steps, last).map((one) => ({ path, step: one })), after: all.flatMap((one) => one.after) };

@@ -21,6 +21,8 @@ jobs:
           echo "hash= ${{ hashFiles('./out/deep/*', '!out/deep/z/') }}"
           echo "hashes= ${{ hashFiles('none') == '' }} ${{ hashFiles('out/deep') == hashFiles('out/deep/**') }}"
       - { id: old, run: 'echo "::set-output name=a::50%25"' }
+      - run: printf 'LINES_OF<<X\na\nEND OF VALUE\nb<<END OF VALUE\nX\n' >> $GITHUB_ENV
+      - run: echo "whole= ${{ contains(env.LINES_OF, 'b') }}"
       - { id: older, uses: ./old }
       - run: echo "printed= ${{ steps.old.outputs.a }} ${{ steps.older.outputs.a }}"
       - if: startsWith(env.OUT, '/')
@@ -60,7 +62,7 @@ jobs:
     continue-on-error: true
     steps:
       - uses: actions/checkout@v4
-      - { id: good, uses: ./, if: env.GO != 'no' }
+      - { id: good, uses: ./, timeout-minutes: 5, if: env.GO != 'no' }
       - run: echo once= $(cat ~/seen) "${{ steps.good.outputs.code }}"; rm ~/seen
       - { id: bad, uses: ./, with: { CODE: 3 }, continue-on-error: true }
       - run: echo failed= $(cat ~/seen) "${{ steps.bad.outcome }}"; rm ~/seen; exit 1
