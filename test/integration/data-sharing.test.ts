@@ -99,27 +99,31 @@ test("a job of many parallel ones gets the artifact of another on any Pod", asyn
       },
     ]),
   );
-  await cluster.create(
-    workflowRuns,
-    workflowRun("fan", {
-      make: {
-        "runs-on": "bash",
-        steps: [
-          step(
-            "write",
-            'mkdir "$KRUNTIME_ARTIFACTS_DIR/tree" && cd "$KRUNTIME_ARTIFACTS_DIR/tree" && echo payload > data && echo x > tool && chmod +x tool',
-          ),
-        ],
-      },
-      ...consumers,
-    }),
-  );
-  const ended = await cluster.workflowFinished("fan");
-  expect(ended.status).toMatchObject({ phase: "Succeeded", progress: "7/7" });
-  const pods = await Promise.all(
-    Object.keys(consumers).map(async (job) => (await cluster.get(runs, firstRun(ended, job))).status?.assignedPod),
-  );
-  expect(new Set(pods).size).toBe(2);
+  const pods = new Set<string | undefined>();
+  // The Pod of a job goes by the hash of a UID: once in 32 times all six get the same one.
+  for (let round = 0; round < 8 && pods.size < 2; round++) {
+    pods.clear();
+    await cluster.create(
+      workflowRuns,
+      workflowRun(`fan-${round}`, {
+        make: {
+          "runs-on": "bash",
+          steps: [
+            step(
+              "write",
+              'mkdir "$KRUNTIME_ARTIFACTS_DIR/tree" && cd "$KRUNTIME_ARTIFACTS_DIR/tree" && echo payload > data && echo x > tool && chmod +x tool',
+            ),
+          ],
+        },
+        ...consumers,
+      }),
+    );
+    const ended = await cluster.workflowFinished(`fan-${round}`);
+    expect(ended.status).toMatchObject({ phase: "Succeeded", progress: "7/7" });
+    for (const job of Object.keys(consumers))
+      pods.add((await cluster.get(runs, firstRun(ended, job))).status?.assignedPod);
+  }
+  expect(pods.size).toBe(2);
 });
 
 test("a missing artifact fails the job at once and lists what there is", async () => {
