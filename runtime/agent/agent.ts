@@ -215,9 +215,14 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       resume(run, known.get(key), { bootId, bootTime });
       for (const [other, { runUid }] of known) if (runUid === run.metadata.uid) known.delete(other);
     }
-    for (const { runUid, attempt } of known.values()) void endStray({ runUid, attempt });
+    const strays = [...known.values()].map(({ runUid, attempt }) => endStray({ runUid, attempt }));
     keeper?.keepLeft(({ runUid, attempt }) => runners.get(runUid)?.id.attempt === attempt, life.signal);
-    void removeStrayFiles(deps, (uid) => runners.has(uid), life.signal);
+    // With its Run the knowledge has gone in which directory a program works, so none is removed before all have ended.
+    void Promise.all(strays).then(() => {
+      if (life.signal.aborted) return;
+      cleaner.start(life.signal);
+      return removeStrayFiles(deps, (uid) => runners.has(uid), life.signal);
+    });
   }
 
   /** Goes on with a Run that an earlier process of ours has claimed. */
@@ -322,7 +327,6 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       await catchUp();
       caughtUp = true;
       for (const run of runInformer.values()) consider(run);
-      cleaner.start(life.signal);
       ender.start(life.signal);
       void watchHealth();
       if (store !== undefined) void sweep(store);

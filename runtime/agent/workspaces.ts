@@ -8,6 +8,8 @@ import { workspaceLayout } from "#files/layout.ts";
 import { removeWorkspace, type WorkspaceOwner } from "#files/workspaces.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isNotFound } from "#kube/transport.ts";
+import { endBackground } from "#runtime/agent/sharing/background.ts";
+import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import type { AgentDeps } from "./deps.ts";
 
 /** What the agent knows of the workspaces that are bound to its Pod. */
@@ -119,6 +121,10 @@ export class Workspaces {
     // No Run begins in it from here on.
     this.#removing.add(name);
     try {
+      await endBackground(this.#deps, name).catch((error: unknown) => {
+        // Its programs go with its container, which may never come back.
+        if (!(error instanceof ExecutorUnavailableError)) throw error;
+      });
       // Removal is for ever, and on a volume that Pods share a namesake may have come in its place.
       const live = await orNothing(client.of(persistentWorkspaces).get(cached.metadata));
       if (live === undefined || live.metadata.uid !== uid || !this.#isOurs(live)) return;

@@ -2,6 +2,7 @@ import { afterEach, expect, test } from "vitest";
 import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
+import { listRuns } from "#files/runs.ts";
 import { sleep } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
@@ -468,4 +469,54 @@ test.each([
   }
   expect(await world.untilOver("a")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
   expect(world.clock.now() - stoppedAt).toBeLessThan(withinMs);
+});
+
+test("a workspace goes only after the program of a Run that was deleted while no agent was there", async () => {
+  start();
+  const workspaces = world.client.of(persistentWorkspaces);
+  const workspace = await world.createWorkspace("ws");
+  world.programs.set("a", () => ({ durationMs: 600_000 }));
+  const run = await world.createRun("a", { workspace: { name: "ws" } });
+  await world.assign("a");
+  await world.until(() => world.executor.running.length === 1);
+  world.crash();
+  await world.client.of(runs).delete(run.metadata);
+  await workspaces.delete(workspace.metadata);
+  world.hold = (point) => (point === "executor.cancel" ? sleep(world.clock, 3000) : undefined);
+  world.start();
+  await world.until(async () => (await workspaces.list({ namespace })).items.length === 0);
+  expect(world.executor.running).toEqual([]);
+});
+
+test("so do the files of that Run itself", async () => {
+  start();
+  world.programs.set("a", () => ({ durationMs: 600_000 }));
+  const run = await world.createRun("a");
+  await world.assign("a");
+  await world.until(() => world.executor.running.length === 1);
+  world.crash();
+  await world.client.of(runs).delete(run.metadata);
+  world.hold = (point) => (point === "executor.cancel" ? sleep(world.clock, 3000) : undefined);
+  world.start();
+  await world.until(async () => (await Array.fromAsync(listRuns(world.files))).length === 0);
+  expect(world.executor.running).toEqual([]);
+});
+
+test("a workspace goes only after what its Runs left in the background, and without an executor at once", async () => {
+  start();
+  const workspaces = world.client.of(persistentWorkspaces);
+  const isGone = async () => (await workspaces.list({ namespace })).items.length === 0;
+  const workspace = await world.createWorkspace("ws");
+  const health = await world.executor.health();
+  const owners = new Set(["ws"]);
+  world.executor.health = async () => ({ ...health, backgroundOwners: [...owners] });
+  world.executor.cancel = ({ runUid }) => sleep(world.clock, 3000).then(() => void owners.delete(runUid));
+  await world.until(() => world.agent?.ready === true);
+  await workspaces.delete(workspace.metadata);
+  await world.until(isGone);
+  expect([...owners]).toEqual([]);
+
+  world.executor.health = () => Promise.reject(new ExecutorUnavailableError("it is down"));
+  await workspaces.delete((await world.createWorkspace("other")).metadata);
+  await world.until(isGone);
 });

@@ -6,7 +6,6 @@ import { type Controller, createController } from "#kube/controller.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { done } from "#kube/outcome.ts";
 import { type AgentDeps, killGraceMs } from "#runtime/agent/deps.ts";
-import type { WorkspaceView } from "#runtime/agent/workspaces.ts";
 
 /** Name of the workspace with whose other Runs it shares. */
 export const sharesIn = ({ spec }: Run): string | undefined => spec.mode?.task?.shared && spec.workspace?.name;
@@ -15,16 +14,23 @@ export const sharesIn = ({ spec }: Run): string | undefined => spec.mode?.task?.
 export const isOver = ({ metadata, spec }: PersistentWorkspace): boolean =>
   spec.ttlSecondsAfterUnused !== undefined || metadata.deletionTimestamp !== undefined;
 
+/** Resolves when nothing runs any more that was left for the workspace of that name. */
+export async function endBackground({ executor }: AgentDeps, name: string): Promise<void> {
+  const { backgroundOwners } = await executor.health();
+  if (backgroundOwners?.includes(name)) await executor.cancel({ runUid: name, attempt: 1 }, killGraceMs);
+}
+
 /** A queue of names of workspaces: of those that are over the processes are ended. */
-export function createBackgroundEnder(deps: AgentDeps, workspaces: Pick<WorkspaceView, "get">): Controller {
-  const { client, clock, random, logger, executor, self } = deps;
+export function createBackgroundEnder(
+  deps: AgentDeps,
+  workspaces: Pick<ReadonlyMap<string, PersistentWorkspace>, "get">,
+): Controller {
+  const { client, clock, random, logger, self } = deps;
   async function reconcile(name: string) {
     const workspace =
       workspaces.get(name) ??
       (await orNothing(client.of(persistentWorkspaces).get({ name, namespace: self.namespace })));
-    if (workspace !== undefined && !isOver(workspace)) return done;
-    const { backgroundOwners } = await executor.health();
-    if (backgroundOwners?.includes(name)) await executor.cancel({ runUid: name, attempt: 1 }, killGraceMs);
+    if (workspace === undefined || isOver(workspace)) await endBackground(deps, name);
     return done;
   }
   return createController({ name: "background", workers: 4, clock, random, logger, reconcile });
