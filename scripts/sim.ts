@@ -3,7 +3,7 @@ import { availableParallelism } from "node:os";
 import { Command } from "commander";
 import { explainFailure } from "#test/simulation/failure.ts";
 import { type FaultKind, faultKinds } from "#test/simulation/faults.ts";
-import { simulate } from "#test/simulation/simulate.ts";
+import { defaultSeconds, simulate } from "#test/simulation/simulate.ts";
 import { namesOf, wholeNumber } from "./options.ts";
 import { Ledger } from "./sim/ledger.ts";
 import { outcomeOf, type SeedResult } from "./sim/outcome.ts";
@@ -14,6 +14,7 @@ interface SimOptions {
   readonly seeds: number;
   readonly from: number;
   readonly seed?: number;
+  readonly seconds: number;
   readonly workers: number;
   readonly resume?: string;
   readonly without?: ReadonlySet<FaultKind>;
@@ -27,6 +28,7 @@ const options = new Command("npm run sim --")
   .option("--seeds <n>", "how many worlds", wholeNumber(), 100)
   .option("--from <seed>", "the first of them", wholeNumber(), 1)
   .option("--seed <seed>", "one world instead", wholeNumber())
+  .option("--seconds <n>", "virtual time of work and faults in each", wholeNumber(1), defaultSeconds)
   .option("--workers <n>", "worlds at a time", wholeNumber(1), availableParallelism())
   .option("--resume <file>", "notes clean seeds there, and leaves out those that are there")
   .option("--without <faults>", `faults that do not come, of ${faultKinds.join(", ")}`, namesOf(faultKinds))
@@ -36,7 +38,7 @@ const options = new Command("npm run sim --")
   .parse()
   .opts<SimOptions>();
 
-const { without = new Set(), deeds = Number.POSITIVE_INFINITY, workers } = options;
+const { without = new Set(), deeds = Number.POSITIVE_INFINITY, seconds, workers } = options;
 const from = options.seed ?? options.from;
 const count = options.seed === undefined ? options.seeds : 1;
 const ledger = new Ledger(options.resume);
@@ -70,7 +72,7 @@ async function take(outcome: SeedResult): Promise<void> {
   else {
     failures.push(outcome);
     const explains = !options.trace && failures.length <= maxExplained;
-    const again = { seed, without, deeds };
+    const again = { seed, without, deeds, seconds };
     console.log(explains ? await explainFailure(await simulate(again), again) : violationsOf(outcome));
   }
   const now = performance.now();
@@ -82,11 +84,11 @@ async function take(outcome: SeedResult): Promise<void> {
 if (options.trace) {
   // A trace is for people, who read one world after the other.
   for (const seed of seeds) {
-    const result = await simulate({ seed, without, deeds });
+    const result = await simulate({ seed, without, deeds, seconds });
     console.log(result.trace.lines.join("\n"));
     await take(outcomeOf(result));
   }
-} else await runWorlds(seeds, { without, deeds }, Math.min(workers, seeds.length), take);
+} else await runWorlds(seeds, { without, deeds, seconds }, Math.min(workers, seeds.length), take);
 
 const list = (counts: ReadonlyMap<string, number>) =>
   [...counts]

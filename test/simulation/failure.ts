@@ -19,6 +19,7 @@ export async function explainFailure(failed: SimulationResult, options: Simulati
     `npm run sim -- --seed ${result.seed}`,
     without.length === 0 ? "" : `--without ${without.join(",")}`,
     short.deeds === undefined || short.deeds === Number.POSITIVE_INFINITY ? "" : `--deeds ${short.deeds}`,
+    short.seconds === undefined ? "" : `--seconds ${short.seconds}`,
     "--trace",
   ];
   return [

@@ -26,6 +26,8 @@ export interface SimulationOptions {
   readonly without?: ReadonlySet<FaultKind>;
   /** Deeds of people after which they rest; default: as many as they get to. */
   readonly deeds?: number;
+  /** Virtual time in which people work and things go wrong. A shorter world is the beginning of the longer one. */
+  readonly seconds?: number;
   /** Something wrong that is built in. */
   readonly defect?: Defect;
 }
@@ -45,10 +47,9 @@ export interface SimulationResult {
   readonly asked: ReadonlySet<string>;
 }
 
-/** Virtual time in which people work and things go wrong. */
-const busyMs = 150_000;
+export const defaultSeconds = 150;
 
-/** Virtual time after that in which everything must settle: drains, back-offs and dead watches take some. */
+/** Virtual time after the last fault in which everything must settle: drains, back-offs and dead watches take some. */
 const calmMs = 20 * 60_000;
 const lookEveryMs = 5000;
 
@@ -84,7 +85,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   disturbances.start();
   await workload.begin();
   operations.begin();
-  await runUntil(world, busyMs);
+  await runUntil(world, (options.seconds ?? defaultSeconds) * 1000);
   if (world.violations.length === 0) {
     world.trace.add("from here on nothing goes wrong any more");
     world.faults.end();
