@@ -5,12 +5,10 @@
 import { Argument, Command } from "commander";
 import { markdownTable } from "#machines/lib/table.ts";
 import { chartNames, huntCharts } from "./mutation/charts.ts";
-import { type Area, areaNames, type Hunt, huntCode } from "./mutation/code.ts";
+import { type Area, areaNames, type Hunt, type HuntOptions, huntCode } from "./mutation/code.ts";
 import { namesOf, wholeNumber } from "./options.ts";
 
-interface MutationOptions {
-  readonly faults: number;
-  readonly seed: number;
+interface MutationOptions extends HuntOptions {
   readonly in?: ReadonlySet<Area>;
 }
 
@@ -18,8 +16,9 @@ const command = new Command("npm run test:mutation --")
   .description("Puts faults into the program, and looks for each with the tests.")
   .addArgument(new Argument("[chart]", "only the faults of this statechart").choices(chartNames))
   .option("--in <areas>", `only faults of the code, in ${areaNames.join(", ")}`, namesOf(areaNames))
-  .option("--faults <n>", "about how many faults of the code", wholeNumber(), 300)
+  .option("--faults <n>", "how many are drawn from all code; those in constants are not tried", wholeNumber(), 350)
   .option("--seed <n>", "others of them", wholeNumber(), 1)
+  .option("--resume <directory>", "keeps the results there, and tries again only where code or tests have changed")
   .parse();
 const options = command.opts<MutationOptions>();
 const [chart] = command.processedArgs as [string | undefined];
@@ -32,7 +31,7 @@ const leastFound = 0.95;
 
 async function huntSample(): Promise<boolean> {
   const hunts: Hunt[] = [];
-  for await (const hunt of huntCode(options.in ?? new Set(areaNames), options.faults, options.seed)) {
+  for await (const hunt of huntCode(options.in ?? new Set(areaNames), options)) {
     hunts.push(hunt);
     for (const survivor of hunt.survivors) console.log(`survived: ${survivor}`);
   }

@@ -1,8 +1,7 @@
 import { globSync, mkdtempSync, readFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { Stryker } from "@stryker-mutator/core";
-import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { type Equivalent, equivalents } from "./equivalents.ts";
 import { excludedMutations, type Place, placesOf, sample } from "./places.ts";
 
@@ -28,22 +27,32 @@ export interface Hunt {
   readonly equivalent: number;
 }
 
-/** Draws faults from the code of some areas, puts in one after the other, and runs the tests that come by there. */
-export async function* huntCode(chosen: ReadonlySet<Area>, faults: number, seed: number): AsyncGenerator<Hunt> {
-  const files = [...chosen].flatMap((area) => globSync(`${area}/**/*.ts`)).filter(isSource);
+export interface HuntOptions {
+  readonly faults: number;
+  readonly seed: number;
+  /** A directory for Stryker's results. It tries a fault again only when its code or its tests have changed. */
+  readonly resume?: string;
+}
+
+/** Draws faults from the code, puts in those of some areas one after the other, and runs the tests that come by there. */
+export async function* huntCode(
+  chosen: ReadonlySet<Area>,
+  { faults, seed, resume }: HuntOptions,
+): AsyncGenerator<Hunt> {
+  const files = areaNames.flatMap((area) => globSync(`${area}/**/*.ts`)).filter(isSource);
   const places: Place[] = [];
   for (const file of files.sort()) places.push(...(await placesOf(file)));
-  const drawn = sample(places, faults, seededRandom(seed));
+  const drawn = sample(places, faults, seed);
   for (const area of chosen) {
     const here = drawn.filter(({ file }) => file.startsWith(`${area}/`));
-    if (here.length > 0) yield await hunt(area, here);
+    if (here.length > 0) yield await hunt(area, here, resume);
   }
 }
 
 /** What only tests use is not looked at. */
 const isSource = (file: string) => !/\.(?:test|gen|d)\.ts$|cases\.ts$|\/testing\/|\/conformance-/.test(file);
 
-async function hunt(area: Area, places: readonly Place[]): Promise<Hunt> {
+async function hunt(area: Area, places: readonly Place[], resume: string | undefined): Promise<Hunt> {
   const results = await new Stryker({
     mutate: places.map(({ file, range }) => `${file}:${range}`),
     testFiles: [...areas[area]],
@@ -54,7 +63,8 @@ async function hunt(area: Area, places: readonly Place[]): Promise<Hunt> {
     // What runs only when its module is loaded would need a new process for each fault.
     ignoreStatic: true,
     mutator: { excludedMutations },
-    concurrency: 1,
+    concurrency: availableParallelism(),
+    ...(resume !== undefined && { incremental: true, incrementalFile: join(resume, `${area}.json`) }),
     reporters: ["progress-append-only"],
     tempDirName: mkdtempSync(join(tmpdir(), "krt-mutation-")),
     ignorePatterns: ["dist", "test/cluster"],

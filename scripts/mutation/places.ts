@@ -1,12 +1,14 @@
+import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { Instrumenter } from "@stryker-mutator/instrumenter";
-import type { Random } from "#kube/ports.ts";
 
 /** A piece of source with few faults that can be put into it. */
 export interface Place {
   readonly file: string;
   /** `line:column-line:column`; lines count from 1, columns from 0. */
   readonly range: string;
+  /** What stands there, and before it in its line: the same when lines come and go elsewhere. */
+  readonly text: string;
   readonly faults: number;
 }
 
@@ -41,16 +43,19 @@ export async function placesOf(file: string): Promise<Place[]> {
   const source = { name: file, mutate: true, content: readFileSync(file, "utf8") };
   const options = { plugins: null, excludedMutations, ignorers: [], noHeader: true };
   const { mutants } = await new Instrumenter(logger).instrument([source], options);
+  const lines = source.content.split("\n");
   const spans = mutants
     .filter(({ status }) => status === undefined)
     .map(({ location: { start, end } }) => ({
       range: `${start.line + 1}:${start.column}-${end.line + 1}:${end.column}`,
+      text: `${lines[start.line]?.slice(0, start.column).trimStart()}\0${[...lines.slice(start.line, end.line), lines[end.line]?.slice(0, end.column)].join("\n").slice(start.column)}`,
       from: start.line * maxColumns + start.column,
       to: end.line * maxColumns + end.column,
     }));
-  const places = spans.map(({ range, from, to }) => ({
+  const places = spans.map(({ range, text, from, to }) => ({
     file,
     range,
+    text,
     faults: spans.filter((other) => other.from >= from && other.to <= to).length,
   }));
   const distinct = new Map(places.map((place) => [place.range, place]));
@@ -60,14 +65,18 @@ export async function placesOf(file: string): Promise<Place[]> {
 /** No line is as long. */
 const maxColumns = 10_000;
 
-/** Draws places until they have as many faults as are wanted; the same ones for the same random numbers. */
-export function sample(places: readonly Place[], faults: number, random: Random): Place[] {
-  const rest = [...places];
+/**
+ * Draws places until they have as many faults as are wanted. Each place has its lot from the seed and its own text, so a change
+ * of the code leaves the rest of the sample as it is.
+ */
+export function sample(places: readonly Place[], faults: number, seed: number): Place[] {
+  const lots = places.map((place) => ({ place, lot: hash("sha256", `${seed}\0${place.file}\0${place.text}`) }));
   const drawn: Place[] = [];
-  for (let count = 0; count < faults && rest.length > 0; ) {
-    const chosen = rest.splice(Math.floor(random.next() * rest.length), 1);
-    drawn.push(...chosen);
-    count += chosen.reduce((sum, place) => sum + place.faults, 0);
+  let count = 0;
+  for (const { place } of lots.sort((a, b) => a.lot.localeCompare(b.lot))) {
+    if (count >= faults) break;
+    drawn.push(place);
+    count += place.faults;
   }
   return drawn;
 }
