@@ -1,29 +1,23 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import type { Budget } from "./budget.ts";
 import { courseOf } from "./cleanup.ts";
 import type { JobContext } from "./job-context.ts";
+import { jobDeadline } from "./observe-job.ts";
+import type { Standing } from "./observe-needs.ts";
 import type { AdvancedSteps, Chain, PlacedEffect } from "./steps/chain.ts";
 import { moverOf } from "./steps/movers.ts";
 import { jobPlace, type StepPlace } from "./steps/place.ts";
 
-/**
- * The steps of a job after this pass. Only the step at work and those whose turn comes can move; the others are not even restored.
- *
- * @param stored the job as the API server has it
- */
-export function advanceSteps(
-  context: JobContext,
-  job: JobStatus,
-  stored: JobStatus | undefined,
-  budget: Budget,
-): AdvancedSteps {
+/** The steps of a job after this pass. Only the step at work and those whose turn comes can move; the others are not even restored. */
+export function advanceSteps(context: JobContext, job: JobStatus, { stored, ending, budget }: Standing): AdvancedSteps {
+  const isLate = context.now >= (jobDeadline(context.job, job) ?? Number.POSITIVE_INFINITY);
   const chain: Chain = {
     context,
     job,
     stored: stored?.steps,
     course: courseOf(context, job),
+    isAboutToEnd: job.phase === "Running" && (ending !== undefined || isLate),
     budget,
     advance: advanceChain,
   };

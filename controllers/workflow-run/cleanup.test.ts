@@ -238,3 +238,51 @@ test.each(Object.entries(children))("a run that is a job of another one %s", asy
   expect(await jobStatus()).toMatchObject({ phase: "Cancelled" });
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason });
 });
+
+test.each([
+  ["Stop", "Succeeded", ["work Succeeded", "more Skipped", "always Running"]],
+  ["Terminate", "Succeeded", ["work Succeeded", "more Skipped", "always Skipped"]],
+  ["Terminate", "Failed", ["work Failed", "more Skipped", "always Skipped"]],
+  ["timeout", "Succeeded", ["work Succeeded", "more Skipped", "always Running"]],
+] as const)(
+  "a %s that is seen together with a step that has %s does not let the next one begin",
+  async (ending, phase, then) => {
+    await world.run("ci", { a: jobOf(all.slice(0, 3), { timeout: "1m" }) });
+    await inOnePass(async () => {
+      await world.finish("ci", "a", "work", phase);
+      await (ending === "timeout" ? world.plane.elapse(61_000) : world.ask("ci", ending));
+    });
+    expect(await phases()).toEqual(then);
+  },
+);
+
+test("nor does the timeout of an Action", async () => {
+  await world.plane.create(actions, { metadata: { name: "two", namespace }, spec: { steps: all.slice(0, 2) } });
+  await world.run("ci", { a: jobOf([{ name: "use", uses: "two", timeout: "1m" }]) });
+  await inOnePass(async () => {
+    await world.finishInner("ci", "a", "use", "work");
+    await world.plane.elapse(61_000);
+  });
+  expect((await jobStatus())?.steps).toMatchObject([
+    { phase: "Failed", reason: "Timeout", steps: [{ phase: "Succeeded" }, { phase: "Skipped" }] },
+  ]);
+});
+
+/** The controller can write nothing until all of it has happened. */
+async function inOnePass(happen: () => Promise<void>): Promise<void> {
+  const { faults } = world.plane.api;
+  faults.onRequest = ({ resource, subresource }) =>
+    resource.startsWith("workflowruns.") && subresource === "status" ? { kind: "internal" } : undefined;
+  await happen();
+  faults.onRequest = undefined;
+  await world.plane.elapse(120_000);
+}
+
+test("a job that has failed by itself when the Stop is seen stays a failure", async () => {
+  await world.run("ci", { a: jobOf(all.slice(0, 2)) });
+  await inOnePass(async () => {
+    await world.finish("ci", "a", "work", "Failed");
+    await world.ask("ci", "Stop");
+  });
+  expect(await jobStatus()).toMatchObject({ phase: "Failed" });
+});

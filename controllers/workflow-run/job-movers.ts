@@ -35,7 +35,7 @@ export const jobMovers: Readonly<Record<JobPlan["work"]["kind"], JobMover>> = {
       observe: (snapshot): JobEvent | undefined => {
         const status = jobStatus(snapshot);
         if (isActive(status)) {
-          const { steps, artifacts, effects } = advanceSteps(context, status, standing.stored, standing.budget);
+          const { steps, artifacts, effects } = advanceSteps(context, status, standing);
           effects.forEach(add);
           if (steps !== undefined) return { type: "STEPS", steps, artifacts };
         }

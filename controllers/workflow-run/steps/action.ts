@@ -37,7 +37,7 @@ function advanceAction(
     observe: (snapshot): StepActionEvent | undefined => {
       const step = stepActionStatus(snapshot);
       if (step.phase === "Waiting") {
-        if (!hasTurn(chain)) return undefined;
+        if (!hasTurn(chain, place, plan)) return undefined;
         const { now } = chain.context;
         return refusal(chain, place, plan) ?? { type: "START", steps: work.plan.steps.map(({ name }) => name), now };
       }
@@ -45,7 +45,9 @@ function advanceAction(
       const inner = actionPlace(place, plan, work, step);
       const own = stepCourse(chain, place, plan);
       const job = jobWith(chain, place, step);
-      const next = chain.advance({ ...chain, job, stored, course: innerCourse(own, step) }, inner);
+      const isAboutToEnd =
+        chain.isAboutToEnd || chain.context.now >= (actionDeadline(plan, step) ?? Number.POSITIVE_INFINITY);
+      const next = chain.advance({ ...chain, job, stored, isAboutToEnd, course: innerCourse(own, step) }, inner);
       effects.push(...next.effects);
       artifacts.push(...next.artifacts);
       if (next.steps !== undefined) return { type: "STEPS", steps: next.steps };

@@ -30,6 +30,8 @@ export interface Chain {
   /** The steps as the API server has them. */
   readonly stored: readonly StepStatus[] | undefined;
   readonly course: Course;
+  /** It has to end, and learns so in this pass as soon as the results of its steps are in. */
+  readonly isAboutToEnd: boolean;
   readonly budget: Budget;
   /** Moves the steps that a step consists of. */
   readonly advance: (chain: Chain, begin: StepPlace) => AdvancedSteps;
@@ -56,9 +58,13 @@ export function jobWith({ job }: Chain, place: StepPlace, step?: StepStatus): Jo
   return { ...job, steps };
 }
 
-/** Nothing begins in a job that waits for a place or a gate, and in a run that is suspended. */
-export const hasTurn = ({ context, job, course }: Chain): boolean =>
-  (job.phase === "Running" || job.phase === "Stopping") && course !== "ends" && !context.isSuspended;
+/** Nothing begins in a job that waits for a place or a gate, or is about to end, and in a run that is suspended. */
+export function hasTurn(chain: Chain, place: StepPlace, plan: StepPlan): boolean {
+  const { context, job, course, isAboutToEnd } = chain;
+  if ((job.phase !== "Running" && job.phase !== "Stopping") || course === "ends" || context.isSuspended) return false;
+  // What would not run anyway is skipped, so that a job which is through keeps its own result.
+  return !isAboutToEnd || refusal(chain, place, plan) !== undefined;
+}
 
 /** What becomes of one step of a chain: of a job that must end, those go on that clean up. */
 export function stepCourse({ job, course }: Chain, place: StepPlace, plan: StepPlan): Course {

@@ -23,7 +23,7 @@ function advanceGate(
     observe: (snapshot) => {
       const step = stepGateStatus(snapshot);
       if (step.phase === "Waiting") {
-        return hasTurn(chain)
+        return hasTurn(chain, place, plan)
           ? (refusal(chain, place, plan) ?? observeGateTurn(place, plan, work, context.now))
           : undefined;
       }

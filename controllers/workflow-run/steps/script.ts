@@ -31,7 +31,7 @@ function advanceRun(chain: Chain, place: StepPlace, plan: StepPlan, old: StepSta
       const step = stepStatus(snapshot);
       switch (step.phase) {
         case "Waiting":
-          return hasTurn(chain) ? (refusal(chain, place, plan) ?? observeTurn(input, step)) : undefined;
+          return hasTurn(chain, place, plan) ? (refusal(chain, place, plan) ?? observeTurn(input, step)) : undefined;
         case "Running":
         case "Stopping":
           return observeRun(input, step);

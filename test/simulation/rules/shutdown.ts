@@ -37,7 +37,7 @@ export function shutdownRules(report: Report): Rule {
       const what = `${fresh}: ${JSON.stringify(old.jobs?.[id])} to ${JSON.stringify(job)}`;
       const isHeld = old.phase === "Suspended" && status.phase === "Suspended";
       if (isHeld) report("nothing new begins in a suspended run", `${subject} job ${id}`, what);
-      if (before === "Terminate") report("nothing new begins in a terminated run", `${subject} job ${id}`, what);
+      if (now === "Terminate") report("nothing new begins in a terminated run", `${subject} job ${id}`, what);
     }
   }
 
