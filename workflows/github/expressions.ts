@@ -30,6 +30,9 @@ export interface Names {
 const part = String.raw`\.\s*(?:[A-Za-z_][\w-]*|\*)|\[\s*'(?:[^']|'')*'\s*\]`;
 const token = new RegExp(String.raw`'(?:[^']|'')*'|[A-Za-z_][\w-]*(?:\s*(?:${part}))*|[\s\S]`, "g");
 
+/** A `${{ }}` and its source, in whose texts braces mean nothing. */
+const braced = /\$\{\{((?:'(?:[^']|'')*'|[^'])*?)\}\}/g;
+
 /** Values that only the machine of the job knows: the shell fills them in when the step begins. */
 const places: Readonly<Record<string, string>> = {
   "github.workspace": "GITHUB_WORKSPACE",
@@ -153,7 +156,7 @@ export function translateText(
   wrap = (expression: string, _offset: number) => expression,
   place: Place = "text",
 ): string {
-  return text.replace(/\$\{\{((?:'(?:[^']|'')*'|[^'])*?)\}\}/g, (_, source: string, offset: number) => {
+  return text.replace(braced, (_, source: string, offset: number) => {
     return `\${{ ${wrap(translateExpression(source.trim(), place, names), offset)} }}`;
   });
 }
@@ -161,17 +164,16 @@ export function translateText(
 /** An `if`: one expression, with or without braces around it. */
 export function translateCondition(value: unknown, names: Names): string {
   const text = String(value).trim();
-  const [, inner = text] = /^\$\{\{([\s\S]*)\}\}$/.exec(text) ?? [];
-  return translateExpression(
-    inner.includes("}}") ? inner.replaceAll("${{", "(").replaceAll("}}", ")") : inner,
-    "condition",
-    names,
-  );
+  return translateExpression(text.replace(braced, isPartlyBraced(text) ? "($1)" : "$1"), "condition", names);
 }
+
+/** Whether a condition has more around a `${{ }}` than white space. */
+export const isPartlyBraced = (text: string): boolean =>
+  text.match(braced)?.some((one) => one !== text.trim()) === true;
 
 /** A text with expressions as one expression whose value is that text. A secret stays what it is. */
 export function asExpression(text: string): string {
-  const parts = text.split(/\$\{\{((?:'(?:[^']|'')*'|[^'])*?)\}\}/);
+  const parts = text.split(braced);
   const sources = parts.filter((_, index) => index % 2 === 1).map((source) => source.trim());
   const pattern = parts
     .map((part, index) => (index % 2 === 1 ? `{${(index - 1) / 2}}` : part.replace(/[{}]/g, "$&$&")))

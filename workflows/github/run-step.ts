@@ -28,7 +28,7 @@ export function shellOf(step: Map_, defaults: RunDefaults) {
   const [program = "", ...words] = String(step.shell ?? defaults.shell ?? "")
     .trim()
     .split(/\s+/);
-  return { program, words, shell: shells[program] };
+  return { program, words, shell: Object.hasOwn(shells, program) ? shells[program] : undefined };
 }
 
 export function scriptOf(

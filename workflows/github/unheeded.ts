@@ -1,5 +1,6 @@
 /** What a file of GitHub says and has no effect here. */
 
+import { isPartlyBraced } from "./expressions.ts";
 import { isMap, type Map_, membersOf, minutes } from "./model.ts";
 import { isVariable } from "./variables.ts";
 
@@ -24,6 +25,11 @@ function* strange(what: keyof typeof keys, value: unknown, before: string): Iter
   for (const [name] of what === "service" ? [] : membersOf(known.env))
     if (!isVariable(name))
       yield [`${before}env.${name}`, "only expressions get a value of such a name here, and no program"];
+  if (isPartlyBraced(String(known.if)))
+    yield [
+      `${before}if`,
+      "with braces around a part of it GitHub takes a condition for a text, which is always true; here it is evaluated",
+    ];
   const limit = known["timeout-minutes"];
   if (limit !== undefined && minutes(limit) === undefined)
     yield [`${before}timeout-minutes`, "only a number counts here"];

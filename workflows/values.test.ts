@@ -1,0 +1,23 @@
+import { expect, test } from "vitest";
+import { compileWorkflow } from "./compile-workflow.ts";
+import { headValues, runValues, stepsValues } from "./values.ts";
+
+test("a step sees the steps that have ended, and no others", () => {
+  const steps = stepsValues([
+    { name: "a", phase: "Succeeded" },
+    { name: "b", phase: "Running" },
+  ]);
+  expect(steps).toEqual({ a: { outputs: {}, outcome: "success", conclusion: "success" } });
+});
+
+test("run.reason and run.message say why the run will fail as soon as a job has", () => {
+  const spec = { jobs: { a: { "runs-on": "bash", steps: [{ name: "one", run: "true" }] } } };
+  const compiled = compileWorkflow(spec);
+  const job = (compiled.ok && compiled.plan.jobs.get("a")) || expect.unreachable();
+  const run = runValues({ metadata: { name: "ci", uid: "uid" }, spec }, {});
+  expect(headValues(job, { b: { phase: "Running" } }, run).run).toMatchObject({ reason: "", message: "" });
+  expect(headValues(job, { b: { phase: "Failed", reason: "StepFailed" } }, run).run).toMatchObject({
+    reason: "JobFailed",
+    message: "job b did not succeed (StepFailed)",
+  });
+});
