@@ -15,6 +15,7 @@ import { headOf, inputsOf, type JobContext } from "./job-context.ts";
 import { jobMovers, type MoverEffect } from "./job-movers.ts";
 import { observeMatrix } from "./observe-matrix.ts";
 import { type Ending, endingOf, observeNeeds } from "./observe-needs.ts";
+import { observeEnding } from "./observe-run.ts";
 import type { Seen } from "./seen.ts";
 
 export type EffectOfJob = MoverEffect & { readonly job: string };
@@ -26,6 +27,7 @@ export interface Pass {
   readonly plan: WorkflowPlan;
   readonly ending: Ending | undefined;
   readonly isSuspended: boolean;
+  readonly isAboutToEnd: boolean;
   readonly now: number;
   /** All jobs as far as the pass has come. */
   readonly jobs: Record<string, JobStatus>;
@@ -50,6 +52,7 @@ export function* advanceJobs(
     ...over,
     // One that ends does not wait: shutdown beats suspension, also that of a run above.
     isSuspended: status.phase !== "Stopping" && (status.phase === "Suspended" || seen.heldBy !== undefined),
+    isAboutToEnd: observeEnding(seen, status, over.now) !== undefined,
     jobs: { ...before },
     budget: new Budget(seen.run.status),
     running: Object.values(before).filter(isAtWork).length,
@@ -94,7 +97,8 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
     ...(of.instance !== undefined && { instance: of.instance }),
   };
   const ending = endingOf(pass.ending, context, old) ?? of.ending ?? supersededAt(place, old);
-  const hasPlace = !pass.isSuspended && pass.running < pass.limit && of.isFull !== true;
+  const { budget, isAboutToEnd } = pass;
+  const hasPlace = !pass.isSuspended && !isAboutToEnd && pass.running < pass.limit && of.isFull !== true;
   if (
     job.concurrency !== undefined &&
     old.phase === "Waiting" &&
@@ -104,7 +108,7 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
     if (hasPlace) pass.places.join(id, job.concurrency, headOf(context), pass.now);
     return false;
   }
-  const standing = { stored: memberOf(pass.seen.run.status?.jobs, id), ending, hasPlace, budget: pass.budget };
+  const standing = { stored: memberOf(pass.seen.run.status?.jobs, id), ending, hasPlace, isAboutToEnd, budget };
   const next = jobMovers[job.work.kind](context, old, standing, (effect) => pass.add({ ...effect, job: id }));
   if (next === old) return false;
   pass.running += Number(isAtWork(next)) - Number(isAtWork(old));

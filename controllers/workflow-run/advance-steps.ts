@@ -10,14 +10,18 @@ import { moverOf } from "./steps/movers.ts";
 import { jobPlace, type StepPlace } from "./steps/place.ts";
 
 /** The steps of a job after this pass. Only the step at work and those whose turn comes can move; the others are not even restored. */
-export function advanceSteps(context: JobContext, job: JobStatus, { stored, ending, budget }: Standing): AdvancedSteps {
+export function advanceSteps(
+  context: JobContext,
+  job: JobStatus,
+  { stored, ending, budget, isAboutToEnd }: Standing,
+): AdvancedSteps {
   const isLate = context.now >= (jobDeadline(context.job, job) ?? Number.POSITIVE_INFINITY);
   const chain: Chain = {
     context,
     job,
     stored: stored?.steps,
     course: courseOf(context, job),
-    isAboutToEnd: job.phase === "Running" && (ending !== undefined || isLate),
+    isAboutToEnd: isAboutToEnd || (job.phase === "Running" && (ending !== undefined || isLate)),
     budget,
     advance: advanceChain,
   };

@@ -256,6 +256,16 @@ test.each([
   },
 );
 
+test("nor does the timeout of the run, which lets no job begin either", async () => {
+  const jobs = { a: jobOf(all.slice(0, 2)), b: jobOf([step("work")]), c: jobOf([step("work")], { needs: ["b"] }) };
+  await world.run("ci", jobs, { timeout: "1m" });
+  await inOnePass(async () => {
+    for (const id of ["a", "b"]) await world.finish("ci", id, "work");
+    await world.plane.elapse(61_000);
+  });
+  expect([await phases(), (await jobStatus("c"))?.phase]).toEqual([["work Succeeded", "more Skipped"], "Skipped"]);
+});
+
 test("nor does the timeout of an Action", async () => {
   await world.plane.create(actions, { metadata: { name: "two", namespace }, spec: { steps: all.slice(0, 2) } });
   await world.run("ci", { a: jobOf([{ name: "use", uses: "two", timeout: "1m" }]) });

@@ -1,9 +1,11 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { maxLevels } from "#workflows/uses.ts";
+import { memberOf } from "#workflows/values.ts";
 
 /**
  * Runs above and below a run: a job of a run may be a WorkflowRun of its own. What is said above is not copied to those below: each
@@ -13,7 +15,7 @@ import { maxLevels } from "#workflows/uses.ts";
 export interface Family {
   /** The run whose job this one is; undefined also when it is gone, and the garbage collector will come. */
   parentOf(run: WorkflowRun): WorkflowRun | undefined;
-  /** The nearest run above that is suspended: nothing begins below it. One that ends beats those above it. */
+  /** The nearest run above that is suspended, or whose end is on its way down: nothing begins below it. One that ends beats those above it. */
   holderOf(run: WorkflowRun): WorkflowRun | undefined;
   /** The runs below a run that have not ended: they end when their job is to, and nothing begins there while one above is suspended. */
   below(run: WorkflowRun): Iterable<WorkflowRun>;
@@ -31,6 +33,8 @@ export function familyOf({ workflowRuns: cache }: Pick<Informers, "workflowRuns"
 
   function holderOf(run: WorkflowRun, level: number): WorkflowRun | undefined {
     const parent = level >= maxLevels ? undefined : parentOf(run);
+    // The end comes down level by level. Until the run in between has followed, what is below it stays as it is.
+    if (level > 1 && parent !== undefined && !isNeededBy(parent, run) && !hasEnded(run.status?.phase)) return parent;
     if (parent === undefined || parent.status?.phase === "Stopping") return undefined;
     return parent.status?.phase === "Suspended" ? parent : holderOf(parent, level + 1);
   }
@@ -54,4 +58,14 @@ export function waitsForResume({ status }: WorkflowRun): boolean {
 export function ownerOf(child: KubeObject | undefined) {
   const owner = child?.metadata.ownerReferences?.find((reference) => reference.controller);
   return owner?.kind === workflowRuns.kind ? owner : undefined;
+}
+
+/** The job that a run was made for. */
+export const jobIn = (parent: WorkflowRun, { metadata }: WorkflowRun) =>
+  memberOf(parent.status?.jobs, metadata.labels?.[labels.job] ?? "");
+
+/** Whether that job still waits for this run. */
+export function isNeededBy(parent: WorkflowRun, run: WorkflowRun): boolean {
+  const job = jobIn(parent, run);
+  return job?.phase === "Running" && job.workflowRunName === run.metadata.name;
 }

@@ -24,6 +24,8 @@ export interface Standing {
   readonly ending: Ending | undefined;
   /** Whether another job may start. */
   readonly hasPlace: boolean;
+  /** Its run has to end, and learns so in this pass as soon as the results of its jobs are in. */
+  readonly isAboutToEnd: boolean;
   readonly budget: Budget;
 }
 

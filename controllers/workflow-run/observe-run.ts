@@ -1,13 +1,13 @@
 import { parseDuration } from "#api/duration.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { labels } from "#api/labels.ts";
 import { parseTime } from "#api/time.ts";
 import { cleansUp, workflowRunEvent } from "#machines/derive.ts";
 import type { WorkflowRunEvent } from "#machines/workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
-import { jobValues, memberOf, runValues } from "#workflows/values.ts";
+import { jobValues, runValues } from "#workflows/values.ts";
+import { isNeededBy, jobIn } from "./family.ts";
 import type { Seen } from "./seen.ts";
 
 /** What is due for a WorkflowRun whose jobs are as `status` says. */
@@ -39,20 +39,20 @@ function observePhase(seen: Seen, status: WorkflowRunStatus, now: number): Workf
       return observeParent(seen, now, "at once") ?? observePending(seen, now);
     case "Running":
     case "Suspended":
-      return (
-        observeSum(seen, status, now) ??
-        observeParent(seen, now) ??
-        observeTimeout(seen, status, now) ??
-        observeWorkspaces(seen, status, now)
-      );
+      return observeSum(seen, status, now) ?? observeEnding(seen, status, now) ?? observeWorkspaces(seen, status, now);
     default:
       return (
         observeSum(seen, status, now) ??
-        observeHaste(seen, status, now) ??
-        observeTimeout(seen, status, now) ??
+        observeEnding(seen, status, now) ??
         (cleansUp(status) ? observeWorkspaces(seen, status, now) : undefined)
       );
   }
+}
+
+/** What ends a run that has begun, or its cleaning up, without an action of its own. */
+export function observeEnding(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
+  const goesOn = status.phase === "Running" || status.phase === "Suspended";
+  return (goesOn ? observeParent(seen, now) : observeHaste(seen, status, now)) ?? observeTimeout(seen, status, now);
 }
 
 function observeSum({ run, source }: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
@@ -67,9 +67,8 @@ function observeSum({ run, source }: Seen, status: WorkflowRunStatus, now: numbe
 
 /** A run that is a job of another one ends as that does: what cleans up there cleans up here. */
 function observeParent({ parent, run }: Seen, now: number, haste?: "at once"): WorkflowRunEvent | undefined {
-  if (parent === undefined) return undefined;
-  const job = memberOf(parent.status?.jobs, run.metadata.labels?.[labels.job] ?? "");
-  if (job?.phase === "Running" && job.workflowRunName === run.metadata.name) return undefined;
+  if (parent === undefined || isNeededBy(parent, run)) return undefined;
+  const job = jobIn(parent, run);
   const message = `WorkflowRun ${parent.metadata.name} does not need it any more: ${job?.message ?? "its job is over"}`;
   const isHurried = haste !== undefined || parent.status?.shutdown === "Terminate";
   if (isHurried || job?.phase !== "Stopping") return { type: "TERMINATE", message, now };

@@ -7,6 +7,7 @@ const seeds: Record<string, number> = {
   "an agent dies before it has removed the files of an attempt, and the Run is elsewhere when the next one starts": 2101,
   "a Run and its workspace are deleted while no agent is there": 1349,
   "a Terminate is seen in the same pass as the end of a step": 294,
+  "a suspended run with a run below it is terminated": 639,
 };
 
 test.each(Object.entries(seeds))("%s", async (_, seed) => {

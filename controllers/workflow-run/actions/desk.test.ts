@@ -177,10 +177,16 @@ test("as long as answers cannot be written there are at most 32 records; the oth
   await world.plane.elapse(20_000);
   expect(most).toBe(maxAppliedActions);
   expect((await world.status("ci")).appliedActions).toHaveLength(maxAppliedActions);
-  world.plane.api.faults.onRequest = undefined;
+  const records: number[] = [];
+  world.plane.api.faults.onRequest = (request) => {
+    if (isStatusWrite(request, "workflowruns"))
+      records.push((request.body as WorkflowRun).status?.appliedActions?.length ?? 0);
+    return undefined;
+  };
   const phases = async () => Promise.all(names.map(async (name) => (await statusOf(name))?.phase));
   await world.plane.until(async () => !(await phases()).includes("Pending"), 300_000);
   expect(new Set(await phases())).toEqual(new Set(["Succeeded"]));
+  expect(records[0], "the write that drops the old records has the new ones").toBe(names.length - maxAppliedActions);
   await world.plane.until(async () => (await world.status("ci")).appliedActions === undefined);
   expect(await world.status("ci")).toMatchObject({ phase: "Running" });
 });

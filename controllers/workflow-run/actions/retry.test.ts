@@ -163,6 +163,8 @@ test("an artifact of a kept job whose Run is gone refuses the Retry, and nothing
   const status = await world.status("ci");
   // Without a store the consumer cannot start: that is a failure like any other.
   expect(status).toMatchObject({ phase: "Failed" });
+  expect(await world.ask("ci", "Retry"), "as long as the Run is there").toMatchObject({ phase: "Succeeded" });
+  await world.plane.until(async () => (await world.status("ci")).appliedActions === undefined);
   await world.plane.client.of(runs).delete({ name: child?.metadata.name ?? "", namespace });
   await world.plane.settle();
   const before = JSON.stringify(await world.target("ci"));

@@ -171,3 +171,19 @@ test.each(["Stop", "Terminate"])("%s of a run that is suspended ends all that is
     expect(await world.status(name)).toMatchObject({ phase: "Failed", reason, shutdown: action });
   }
 });
+
+test.each(["Stop", "Terminate"])("what a suspension above has held back does not begin with a %s", async (action) => {
+  const { inner } = await nested({ a: job(["one", "two"]), b: job(["three"]), c: job(["four"], { needs: ["b"] }) });
+  await world.ask("outer", "Suspend");
+  await world.finish(inner, "a", "one");
+  await world.finish(inner, "b", "three");
+  const created = () => world.plane.api.counters.count("create", "runs.kruntimes.io");
+  const before = created();
+  await world.ask("outer", action);
+  await world.plane.elapse(5000);
+  expect([created(), await steps(inner), (await world.status(inner)).phase]).toEqual([
+    before,
+    ["Succeeded", "Skipped"],
+    "Failed",
+  ]);
+});
