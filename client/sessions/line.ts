@@ -36,7 +36,7 @@ export class SessionLine {
   readonly #life = new AbortController();
   readonly #operations = new Map<string, RemoteOperation>();
   readonly #connected = Promise.withResolvers<void>();
-  #lists: ((operations: readonly OperationInfo[]) => void)[] = [];
+  readonly #lists: PromiseWithResolvers<readonly OperationInfo[]>[] = [];
   #socket: MessageSocket | undefined;
   #over: unknown;
 
@@ -68,6 +68,7 @@ export class SessionLine {
   }
 
   cancel(id: string): void {
+    this.#operations.get(id)?.noteCancel();
     this.#send({ type: "cancel", id });
   }
 
@@ -79,10 +80,10 @@ export class SessionLine {
   async list(): Promise<readonly OperationInfo[]> {
     await this.connected;
     if (this.#over !== undefined) throw this.#over;
-    return new Promise((resolve) => {
-      this.#lists.push(resolve);
-      this.#send({ type: "list" });
-    });
+    const answer = Promise.withResolvers<readonly OperationInfo[]>();
+    this.#lists.push(answer);
+    this.#send({ type: "list" });
+    return answer.promise;
   }
 
   /** Operations of this client that are not over. */
@@ -129,8 +130,7 @@ export class SessionLine {
     for await (const bytes of socket.messages()) {
       const { message, data } = decodeMessage<ServerMessage>(bytes);
       if (message.type === "operations") {
-        for (const told of this.#lists) told(message.operations);
-        this.#lists = [];
+        for (const { resolve } of this.#lists.splice(0)) resolve(message.operations);
       } else this.#operations.get(message.id)?.take(message, data);
     }
     this.#drop();
@@ -162,7 +162,7 @@ export class SessionLine {
     if (this.#over !== undefined) return;
     this.#over = why;
     this.#life.abort(why);
-    this.#connected.reject(why);
+    for (const { reject } of [this.#connected, ...this.#lists.splice(0)]) reject(why);
     for (const operation of this.#operations.values()) operation.fail(why);
   }
 }

@@ -27,6 +27,7 @@ export class RemoteOperation {
   #changed = Promise.withResolvers<void>();
   #received = 0;
   #isOver = false;
+  #isCancelled = false;
   #unacknowledged = { bytes: 0, pieces: 0 };
 
   constructor(id: string, content: SessionOperation | undefined, send: Send) {
@@ -49,6 +50,12 @@ export class RemoteOperation {
     this.#send(
       content === undefined ? { type: "attach", id, ...after } : { type: "send", id, operation: content, ...after },
     );
+    if (this.#isCancelled) this.#send({ type: "cancel", id });
+  }
+
+  /** It was cancelled, perhaps into a broken line: each new connection is told again. */
+  noteCancel(): void {
+    this.#isCancelled = true;
   }
 
   /** A message of the server about it. */

@@ -25,7 +25,7 @@ const operations: Readonly<Record<string, Readonly<Record<string, Test>>>> = {
     "?env": isVariables,
     "?input": isFlag,
     "?terminal": isTerminal,
-    "?timeoutMs": isSize2,
+    "?timeoutMs": isTimeout,
   },
   readFile: { path: isPath, "?offset": isCount, "?length": isCount },
   writeFile: { path: isPath, "?mode": isCount, "?append": isFlag },
@@ -37,7 +37,7 @@ const operations: Readonly<Record<string, Readonly<Record<string, Test>>>> = {
   extract: { path: isPath },
 };
 
-function isSize2(value: unknown): boolean {
+function isTimeout(value: unknown): boolean {
   return isCount(value) && (value as number) > 0 && (value as number) < 2 ** 31;
 }
 
@@ -55,7 +55,7 @@ const messages: Readonly<Record<string, Readonly<Record<string, Test>>>> = {
 export function checkMessage(message: ClientMessage): string | undefined {
   const value: unknown = message;
   if (!isRecord(value)) return "a message is a JSON object";
-  const form = messages[String(value.type)];
+  const form = Object.hasOwn(messages, String(value.type)) ? messages[String(value.type)] : undefined;
   if (form === undefined) return `type: ${String(value.type)} is not known; write ${Object.keys(messages).join(", ")}`;
   if (value.type !== "list" && !(isText(value.id) && /^[A-Za-z0-9_.-]{1,128}$/.test(value.id as string))) {
     return "id: 1 to 128 letters, digits, '-', '_' and '.'";
@@ -83,6 +83,7 @@ function checkFields(path: string, value: Fields, form: Readonly<Record<string, 
     if (value[field] === undefined && name.startsWith("?")) continue;
     if (!test(value[field])) return `${path}${field}: ${JSON.stringify(value[field])?.slice(0, 60)} is not valid`;
   }
-  const unknown = Object.keys(value).find((name) => !more.includes(name) && !(name in form) && !(`?${name}` in form));
+  const known = [...more, ...Object.keys(form).map((name) => name.replace("?", ""))];
+  const unknown = Object.keys(value).find((name) => !known.includes(name));
   return unknown === undefined ? undefined : `${path}${unknown}: no such field`;
 }

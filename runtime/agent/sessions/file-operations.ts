@@ -110,20 +110,21 @@ export class FileOperations {
 
   async #write(
     id: string,
-    { path, mode = 0o644, append = false }: NonNullable<SessionOperation["writeFile"]>,
+    { path, mode, append = false }: NonNullable<SessionOperation["writeFile"]>,
   ): Promise<SessionResult> {
     const files = this.#files;
     const target = this.#below(path);
     await files.makeDirectory(target.slice(0, target.lastIndexOf("/")));
     const fresh = this.#fresh(target);
-    const writer = await files.createFile(fresh, mode & 0o777);
+    const old = append ? await files.stat(target) : undefined;
+    const writer = await files.createFile(fresh, (mode ?? old?.mode ?? 0o644) & 0o777);
     let sizeBytes = 0;
     const write = async (data: Uint8Array) => {
       await writer.write(data);
       sizeBytes += data.byteLength;
     };
     try {
-      if (append && (await files.stat(target)) !== undefined) {
+      if (old !== undefined) {
         const before = await files.openFile(target);
         try {
           for await (const piece of before.read()) await write(piece);
@@ -163,6 +164,9 @@ export class FileOperations {
         await writer.close();
       }
       await files.rename(fresh, to);
+    } catch (error) {
+      await files.remove(fresh).catch(() => {}); // the first error is the one to tell
+      throw error;
     } finally {
       await source.close();
     }

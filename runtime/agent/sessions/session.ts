@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { constants } from "node:os";
 import type { ApiStatus } from "#api/meta.ts";
 import {
@@ -50,6 +50,8 @@ export interface SessionDeps {
 const maxUntaken = 64;
 /** Operations of all kinds at a time: each takes memory of the agent, which other Runs need as well. */
 const maxAtWork = 256;
+/** Ends the name of a terminal at the executor, which is all that the next agent learns of it. */
+const terminalMark = "+tty";
 const killGraceMs = 2000;
 const retryMs = 50;
 /** An executor that is silent for this long has lost what it did. */
@@ -92,12 +94,13 @@ export class Session implements Service {
         id: operation.slice(0, cut),
         digest: operation.slice(cut + 1),
         text: "",
-        terminal: false,
+        terminal: operation.endsWith(terminalMark),
         isCommand: true,
       };
       const found = this.#keep(about);
       found.state = "Running";
-      void this.#turns.take(this.#life.signal).then(() => this.#follow(found, this.#deps.terminalTimeoutMs));
+      const turn = found.terminal ? Promise.resolve() : this.#turns.take(this.#life.signal);
+      void turn.then(() => this.#follow(found, this.#deps.terminalTimeoutMs));
     }
   }
 
@@ -233,7 +236,9 @@ export class Session implements Service {
 
   /** The operation of that id; begins it if it is new. */
   #begin(id: string, asked: SessionOperation): Operation | { reason: SessionFailure; message: string } {
-    const digest = createHash("sha256").update(JSON.stringify(asked)).digest("base64url").slice(0, 12);
+    const { command } = asked;
+    const terminal = command?.terminal !== undefined;
+    const digest = hash("sha256", JSON.stringify(asked), "base64url").slice(0, 12) + (terminal ? terminalMark : "");
     const known = this.#operations.get(id);
     if (known !== undefined) {
       if (known.digest === digest) return known;
@@ -248,8 +253,6 @@ export class Session implements Service {
         message: `${maxAtWork} operations are at work already; try again when one is done`,
       };
     }
-    const { command } = asked;
-    const terminal = command?.terminal !== undefined;
     if (command !== undefined && !terminal && this.#turns.isFull) {
       const message = `${this.#deps.queueSize} commands wait already; try again when one is done`;
       return { reason: "QueueFull", message };

@@ -1,0 +1,143 @@
+import { beforeEach, expect, test } from "vitest";
+import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
+import type { Session } from "./session.ts";
+
+let stage: SessionStage;
+let session: Session;
+let client: ReturnType<SessionStage["connect"]>;
+beforeEach(async () => {
+  stage = new SessionStage();
+  session = await stage.open();
+  client = stage.connect(session);
+});
+
+const endless = { durationMs: 1e9 };
+const terminal = { columns: 80, rows: 24 };
+const printing = commandOf({
+  durationMs: 10,
+  exitCode: 3,
+  output: [{ data: "a" }, { atMs: 5, stream: "stderr", data: "b" }],
+});
+
+test("a command is told event by event, is gone on with over another connection, and never runs twice", async () => {
+  await client.send("a", printing);
+  await client.leave();
+  expect([session.connected, session.busy]).toEqual([0, 1]);
+  await stage.clock.elapse(10);
+  const next = stage.connect(session);
+  await next.say({ type: "send", id: "a", operation: printing, after: 2 });
+  expect([session.connected, session.busy]).toEqual([1, 0]);
+  expect([...client.of("a"), ...next.of("a")]).toMatchObject([
+    { type: "accepted" },
+    { type: "started", seq: 1 },
+    { stream: "stdout", text: "a" },
+    { type: "accepted" },
+    { stream: "stderr", text: "b" },
+    { type: "completed", seq: 4, result: { exitCode: 3 } },
+  ]);
+  expect(await next.send("a", commandOf(endless))).toMatchObject({ reason: "Conflict" });
+  await next.say({ type: "acknowledge", id: "a", seq: 4 });
+  expect(await stage.executor.list()).toEqual([]);
+  expect(await next.say({ type: "attach", id: "a" })).toMatchObject({ reason: "NotFound" });
+  expect(await next.send("a", printing)).toMatchObject({ reason: "AlreadyDone" });
+  expect(await next.send("b", commandOf(endless))).toMatchObject({ type: "started" });
+});
+
+test("commands wait for their turn as far as the queue goes; terminals and files wait for none", async () => {
+  for (const id of ["a", "b"]) await client.send(id, commandOf(endless));
+  expect(await client.send("c", commandOf(endless))).toMatchObject({ reason: "QueueFull" });
+  await client.send("t", commandOf(endless, { terminal }));
+  await client.send("f", { makeDirectory: { path: "d" } });
+  expect(await client.say({ type: "list" })).toMatchObject({
+    operations: [
+      { id: "a", state: "Running", terminal: false, text: JSON.stringify(endless) },
+      { id: "b", state: "Waiting" },
+      { id: "t", state: "Running", terminal: true },
+      { id: "f", state: "Done", text: "makeDirectory" },
+    ],
+  });
+  expect(await client.say({ type: "cancel", id: "b" })).toMatchObject({ id: "b", reason: "Cancelled" });
+  await client.send("d", commandOf(endless));
+  expect(await client.say({ type: "cancel", id: "t" })).toMatchObject({ id: "t", reason: "Cancelled" });
+  expect(client.of("d")).toHaveLength(1);
+  await client.say({ type: "cancel", id: "a" });
+  expect(client.of("d").at(-1)).toMatchObject({ type: "started" });
+});
+
+test("a command has its directory and its variables over those of the Run, and input waits for its turn", async () => {
+  await client.send("a", commandOf({ durationMs: 100 }, { directory: "." }));
+  await client.send("b", commandOf(endless, { directory: "d", env: { OF: "own" }, input: true }));
+  await client.say({ type: "input", id: "b", offset: 0 }, "abc");
+  await stage.clock.elapse(200);
+  await client.send("t", commandOf(endless, { terminal }));
+  expect(client.of("b").at(-1)).toMatchObject({ type: "taken", offset: 3 });
+  expect(stage.started).toMatchObject([
+    { workingDir: "/w", env: { OF: "run" } },
+    { workingDir: "/w/d", env: { OF: "own" }, input: true },
+    { workingDir: "/w", env: { TERM: "xterm-256color" }, terminal },
+  ]);
+});
+
+test.each([
+  [commandOf(endless), { reason: "TimedOut" }],
+  [commandOf(endless, { timeoutMs: 70_000 }), { type: "started" }],
+  [commandOf(endless, { terminal }), { type: "started" }],
+  [commandOf(endless, { env: { "=": "" } }), { reason: "Invalid" }],
+  [{ command: {} }, { reason: "Invalid" }],
+  [
+    commandOf({ durationMs: 1, signal: "SIGKILL", outOfMemory: true }),
+    { result: { exitCode: 137, signal: "SIGKILL", message: "memory ran out (OOMKilled)" } },
+  ],
+])("after a minute %j is %j", async (operation, last) => {
+  await client.send("a", operation);
+  await stage.clock.elapse(60_001);
+  expect(client.of("a").at(-1)).toMatchObject(last);
+});
+
+test("a command is lost when its executor has been away for a minute", async () => {
+  await client.send("a", commandOf(endless, { terminal }));
+  stage.executor.crash();
+  await stage.clock.elapse(59_000);
+  expect(session.busy).toBe(1);
+  await stage.clock.elapse(2000);
+  expect(client.of("a").at(-1)).toMatchObject({ seq: 2, reason: "Lost" });
+});
+
+test("the next agent goes on with what runs, and a terminal holds up no command there either", async () => {
+  await client.send("t", commandOf(endless, { terminal }));
+  await client.send("a.1", printing);
+  session.close("the agent ends");
+  const next = stage.connect(await stage.open());
+  await next.send("a.1", printing);
+  await next.send("b", commandOf(endless));
+  await stage.clock.elapse(10);
+  expect(await next.say({ type: "list" })).toMatchObject({
+    operations: [
+      { id: "t", state: "Running", terminal: true },
+      { id: "a.1", state: "Done" },
+      { id: "b", state: "Running" },
+    ],
+  });
+  expect(stage.started).toHaveLength(3);
+});
+
+test("a session that ends takes nothing new, and then sends its clients away", async () => {
+  session.refuse();
+  expect(await client.send("a", printing)).toMatchObject({ reason: "Finalizing" });
+  expect(session.refusal()).toBeUndefined();
+  session.close("over");
+  expect([client.closes, session.refusal()?.code]).toEqual([[4000], 409]);
+});
+
+test.each(["{", "{}"])("who says %s loses the connection", async (text) => {
+  await client.say(text);
+  expect([client.closes, session.connected]).toEqual([[4001], 0]);
+});
+
+test("what a client leaves is bounded: 64 ends that it has not taken, 256 operations at work", async () => {
+  for (let n = 0; n < 66; n++) await client.send(`done-${n}`, { makeDirectory: { path: "d" } });
+  expect(await client.say({ type: "attach", id: "done-0" })).toMatchObject({ reason: "NotFound" });
+  expect(await client.say({ type: "attach", id: "done-1" })).toMatchObject({ type: "completed" });
+  for (let n = 0; n < 257; n++) await client.send(`open-${n}`, { writeFile: { path: "f" } });
+  expect([session.busy, client.of("open-256")]).toMatchObject([256, [{ reason: "QueueFull" }]]);
+});

@@ -1,0 +1,81 @@
+import { PassThrough } from "node:stream";
+import {
+  type ClientMessage,
+  decodeMessage,
+  encodeMessage,
+  type ServerMessage,
+  type SessionOperation,
+} from "#api/session-api.ts";
+import { MemoryFiles } from "#files/testing/memory-files.ts";
+import { silentLogger } from "#kube/silent-logger.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { Session } from "#runtime/agent/sessions/session.ts";
+import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import { SimulatedExecutor } from "./simulated-executor.ts";
+import type { SimulatedProgram } from "./simulated-program.ts";
+
+/** A command that does what the program says. */
+export const commandOf = (program: SimulatedProgram, more: SessionOperation["command"] = {}): SessionOperation => ({
+  command: { shell: JSON.stringify(program), ...more },
+});
+
+/** The executor and the files of a Pod in virtual time. They outlive the sessions that are opened on them, as they do an agent. */
+export class SessionStage {
+  readonly clock = new VirtualClock();
+  readonly files = new MemoryFiles({ root: "/w", now: () => 0 });
+  readonly started: ExecuteRequest[] = [];
+  readonly executor = new SimulatedExecutor({
+    clock: this.clock,
+    random: seededRandom(1),
+    program: (request) => {
+      this.started.push(request);
+      return JSON.parse(request.args.at(-1) ?? "");
+    },
+  });
+
+  /** One command runs at a time, for a minute at most, and one may wait. */
+  create(changed = () => {}): Session {
+    const { clock, executor, files } = this;
+    const base = { runUid: "u", attempt: 1, bootId: executor.bootId, workingDir: "/w", args: [], env: { OF: "run" } };
+    const limits = { parallelism: 1, queueSize: 1, timeoutMs: 60_000, terminalTimeoutMs: undefined };
+    return new Session({ clock, executor, files, base, logger: silentLogger, changed, ...limits });
+  }
+
+  async open(): Promise<Session> {
+    const session = this.create();
+    await session.open();
+    return session;
+  }
+
+  /** A client. What it says resolves with the last message that it has heard by then. */
+  connect(session: Pick<Session, "connect">) {
+    const line = new PassThrough({ objectMode: true });
+    const heard: (ServerMessage & { readonly text: string })[] = [];
+    const closes: unknown[] = [];
+    const served = session.connect({
+      protocol: "",
+      messages: () => line,
+      async send(bytes) {
+        const { message, data } = decodeMessage<ServerMessage>(Buffer.from(bytes));
+        heard.push({ ...message, text: data.toString() });
+      },
+      close: (code) => void closes.push(code),
+    });
+    const say = async (message: ClientMessage | string, text = "") => {
+      line.write(typeof message === "string" ? Buffer.from(message) : encodeMessage(message, Buffer.from(text)));
+      await this.clock.elapse(0);
+      return heard.at(-1);
+    };
+    return {
+      closes,
+      say,
+      send: (id: string, operation: SessionOperation) => say({ type: "send", id, operation }),
+      of: (id: string) => heard.filter((one) => "id" in one && one.id === id),
+      leave() {
+        line.end();
+        return served;
+      },
+    };
+  }
+}
