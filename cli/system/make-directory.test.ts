@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { isMainThread } from "node:worker_threads";
 import { afterAll, expect, test } from "vitest";
 import { clusterOn } from "../local/directory-error.ts";
 import { makeDirectory } from "./make-directory.ts";
@@ -30,7 +31,8 @@ test("a place where no directory can be is named with what to do", async () => {
   expect(() => clusterOn(file)).toThrow("a part of the path is no directory");
 });
 
-test.skipIf(process.getuid?.() !== 0)("the cluster of another user is not told to be absent", () => {
+// A thread, in which Stryker runs tests, cannot become another user.
+test.skipIf(process.getuid?.() !== 0 || !isMainThread)("the cluster of another user is not told to be absent", () => {
   const path = mkdtempSync(join(home, "theirs-"));
   process.seteuid?.(65_534);
   try {

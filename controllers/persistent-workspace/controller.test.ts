@@ -448,3 +448,11 @@ test("a workspace whose Pod came and went while its watch was blind becomes Lost
   await plane.elapse(10_000);
   expect(await phase()).toBe("Lost");
 });
+
+test("the finalizers of others stay when ours goes", async () => {
+  const metadata = { name: "ws", namespace, finalizers: ["example.com/backup", workspaceFinalizer] };
+  await plane.create(persistentWorkspaces, { metadata, spec: { runtime: "bash" } });
+  await plane.client.of(persistentWorkspaces).delete(metadata);
+  await plane.elapse(1000);
+  expect((await read())?.metadata.finalizers).toEqual(["example.com/backup"]);
+});

@@ -53,3 +53,17 @@ test("an isolated Pod has the sandbox of its Runtime, and neither its claim, its
   expect(spec.runtimeClassName).toBe("gvisor");
   expect(metadata?.annotations).toMatchObject({ "eks.amazonaws.com/skip-containers": "kruntimes-injector,runtime" });
 });
+
+test("a Pod that was ready for long has its time from when it no longer was", () => {
+  const set = one("unready");
+  const lastTransitionTime = "2026-01-01T01:00:00Z";
+  const conditions = [{ type: "Ready", status: "False" as const, lastTransitionTime }];
+  const pods = set.pods.map(({ pod, ...use }) => ({ ...use, pod: { ...pod, status: { ...pod.status, conditions } } }));
+  const seen = { wanted: 1, max: 3, wasUsed: () => false, sets: [{ ...set, pods }] };
+  expect(observeIsolated(seen, Date.parse(lastTransitionTime))).toEqual({ changes: [], nextDeadlineMs: 120_000 });
+});
+
+test("an isolated Pod keeps the other volumes of its template", () => {
+  const volume = { name: "models", persistentVolumeClaim: { claimName: "models" } };
+  expect(isolatedTemplate({ spec: { containers: [], volumes: [volume] } }).spec.volumes).toContainEqual(volume);
+});

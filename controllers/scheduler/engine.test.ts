@@ -286,3 +286,35 @@ test("changed counts reach the first in line after a minute", () => {
   expect(statusOf(c, "b")?.message).toContain("(2 Pods: 1 full, 1 not ready)");
   expect(c.counters.written.wait).toBe(2);
 });
+
+test("a Pod that is seen before its ReplicaSet and its Runtime takes Runs once they are", () => {
+  const c = new FakeCluster();
+  c.pods.set(makePod("p"));
+  create(c, "a");
+  c.settle();
+  expect(podOf(c, "a")).toBeUndefined();
+  c.withRuntime().settle();
+  expect(podOf(c, "a")).toBe("p");
+});
+
+test("after a conflict the Run is left alone until its newer version comes, or for a second", () => {
+  const c = cluster({ p: 1 });
+  create(c, "a");
+  c.deliver();
+  c.decide();
+  c.setStatus("ns/a", { phase: "Pending" });
+  for (const task of c.tasks.splice(0)) c.perform(task);
+  c.decide();
+  expect([c.tasks, c.engine.nextDue(false)]).toEqual([[], 1000]);
+  c.settle();
+  expect(podOf(c, "a")).toBe("p");
+});
+
+test("a write of ours that the watch has not shown yet sets no timer", () => {
+  const c = cluster({ p: 1 });
+  create(c, "a");
+  c.deliver();
+  c.decide();
+  for (const task of c.tasks.splice(0)) c.perform(task, "unseen");
+  expect(c.engine.nextDue(false)).toBeUndefined();
+});

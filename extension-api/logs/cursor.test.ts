@@ -44,3 +44,8 @@ const bad: Record<string, { cursor: string; code: number }> = {
 test.each(Object.entries(bad))("refused: %s", (_, { cursor, code }) => {
   expect(() => decodeCursor(runKey("run"), cursor)).toThrowError(expect.objectContaining({ code }));
 });
+
+test("only the very beginning is the cursor `start`: a position before the first record is kept", () => {
+  const place = { ...start, at: { pod: podKey("p"), position: "17" } };
+  expect(decodeCursor(runKey("r"), encodeCursor(runKey("r"), place))).toEqual(place);
+});

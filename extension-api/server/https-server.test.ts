@@ -251,3 +251,7 @@ test("a replica that ends sends its followers away with a cursor, and takes no n
   expect(after.headers["retry-after"]).toBe("1");
   await expect.poll(() => world.podLogs.stats().streams).toBe(0);
 });
+
+test("discovery is also found with a slash at the end of its path", async () => {
+  expect((await api.ask("/apis/")).code).toBe(200);
+});

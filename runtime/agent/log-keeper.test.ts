@@ -87,9 +87,8 @@ test("a spool that cannot be written to fails no Run", () => {
   expect(() => keeper.copy([record], "one\n")).not.toThrow();
 });
 
-test("beyond the budget the oldest logs go", async () => {
-  for (const runUid of ["c", "a", "b"])
-    await store.logs.put({ runUid, attempt: 1 }, stream("x".repeat(500)), { maxBytes: 500 });
+test.each(["cab", "abc", "bac"])("beyond the budget the oldest logs go, whatever their names: %s", async (order) => {
+  for (const runUid of order) await store.logs.put({ runUid, attempt: 1 }, stream("x".repeat(500)), { maxBytes: 500 });
   await keeperWith().sweep(signal);
-  expect(await Array.fromAsync(store.logs.list(), ({ runUid }) => runUid)).toEqual(["a", "b"]);
+  expect(await Array.fromAsync(store.logs.list(), ({ runUid }) => runUid)).toEqual([...order.slice(1)].sort());
 });

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { sessionMachine } from "#machines/session.ts";
-import { observeService, type SeenService } from "./service-host.ts";
+import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
+import { observeService, type SeenService, ServiceHost } from "./service-host.ts";
 
 const open = sessionMachine.resolveState({ value: "Open", context: {} });
 const quiet: SeenService = { drain: undefined, isFinalizing: false, busy: 0, aloneSince: 1000, idleSince: 5000 };
@@ -17,4 +18,42 @@ test.each([
   // Whoever uses it keeps it.
   const used = { ...quiet, aloneSince: undefined, idleSince: undefined };
   expect(observeService(used, limits, open, now)).toBeUndefined();
+});
+
+async function hosted(limits = {}) {
+  const stage = new SessionStage();
+  const told: unknown[] = [];
+  const tell = async (what: unknown) => told.push(what) > 0;
+  const host = new ServiceHost((changed) => stage.create(changed), {
+    clock: stage.clock,
+    limits,
+    announce: () => tell("ready"),
+    finalize: tell,
+  });
+  void host.ended.then(({ kind }) => tell(kind));
+  expect(await host.open()).toBe(true);
+  return { clock: stage.clock, host, told, client: stage.connect(host.service) };
+}
+
+test("a service that is drained takes nothing new, and ends with what it had taken", async () => {
+  const { clock, host, told, client } = await hosted();
+  await client.send("a", commandOf({ durationMs: 100 }));
+  host.drain("enough");
+  expect(await client.send("b", commandOf({ durationMs: 1 }))).toMatchObject({ reason: "Finalizing" });
+  expect(told).toEqual(["ready", "enough"]);
+  await clock.elapse(100);
+  expect(told).toEqual(["ready", "enough", "drained"]);
+});
+
+test.each([
+  [{ idleMs: 5000 }, 6000],
+  [{ leaseMs: 5000 }, 7000],
+])("%j counts from the end of the last request, or from when the last client left", async (limits, dueMs) => {
+  const { clock, told, client } = await hosted(limits);
+  await client.send("a", commandOf({ durationMs: 1000 }));
+  clock.after(2000, client.leave);
+  await clock.elapse(dueMs - 1);
+  expect(told).toEqual(["ready"]);
+  await clock.elapse(1);
+  expect(told).toEqual(["ready", "expired"]);
 });

@@ -38,6 +38,7 @@ test("python3 is preferred to python, python does too", () => {
 test("an image without the interpreter is a problem with advice", () => {
   const { problem } = findInterpreter({ interpreter: "bash" }, `${directory}/only-python`); // there, but not executable
   expect(problem).toBe("the image has no bash in PATH: use an image that has it, or set spec.server.command");
+  expect(findInterpreter({ interpreter: "python" }, "").command).toEqual(["python3", "-u"]);
   expect(findInterpreter({ interpreter: "node" }, "").problem).toContain("no node in PATH");
 });
 

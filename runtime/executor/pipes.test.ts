@@ -24,8 +24,7 @@ test("pipes carry bytes, end with their writer, and have no name once they are o
   expect(readSync(out.readEnd, buffer)).toBe(0);
   closeSync(out.readEnd);
   closePipe(err);
-  expect(names % 2).toBe(0);
-  expect(names).toBeLessThan(64 + 1);
+  expect(names).toBe(64 - 2);
   await pipes.close();
   expect(await readdir(directory)).toEqual([]);
 });

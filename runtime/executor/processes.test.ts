@@ -1,15 +1,16 @@
 /** What only real processes can show: groups, escapes, leftovers, streams, environments. */
+
 import { mkdtemp, open, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { type RunningExecutor, startExecutor } from "#runtime/executor/main.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import type { ExecuteRequest, ExecutionId } from "#runtime/executor-client.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { eventsOf, exitOf, outputOf, until } from "#runtime/proto/conformance-tools.ts";
-import { startTestExecutor, type TestExecutor } from "#runtime/testing/test-executor.ts";
 
 let directory = "";
-let executor: TestExecutor;
+let executor: RunningExecutor;
 let client: GrpcExecutorClient;
 let bootId = "";
 let made = 0;
@@ -17,14 +18,15 @@ let made = 0;
 beforeAll(async () => {
   directory = await mkdtemp(`${tmpdir()}/processes-`);
   const env = { PATH: process.env.PATH, FROM_CONTAINER: "container", BOTH: "container", ALL: "container" };
-  executor = await startTestExecutor(`${directory}/s`, {}, env);
-  client = new GrpcExecutorClient(executor.socketPath);
+  // In this process, where the faults of `npm run test:mutation` reach it.
+  executor = await startExecutor({ socketPath: `${directory}/s`, interpreter: "bash", containerEnv: env });
+  client = new GrpcExecutorClient(`${directory}/s`);
   bootId = (await client.health()).bootId;
 });
 
 afterAll(async () => {
   client.close();
-  await executor.end("SIGTERM");
+  await executor.stop(0);
   await rm(directory, { recursive: true });
 });
 
@@ -201,7 +203,7 @@ test.concurrent("container, user, platform: a later variable wins, and the marks
     ODD: "a=b\n",
     KRUNTIME_RUN_UID: id.runUid,
     KRUNTIME_ATTEMPT: "1",
-    KRUNTIME_EXECUTOR: executor.socketPath,
+    KRUNTIME_EXECUTOR: `${directory}/s`,
   });
 });
 
@@ -328,4 +330,17 @@ test("what an attempt has left for its owner ends when the next attempt begins",
   const pid = Number((await outcome(id)).stdout);
   await start({ ...id, attempt: 2, args: ["true"] });
   await expect.poll(() => isAlive(pid)).toBe(false);
+});
+
+test("a terminal gets its input once, however often that is sent, and a new size", async () => {
+  const id = { runUid: "session", attempt: 1, operation: "t" };
+  await start({
+    ...id,
+    args: ["sh", "-c", "read -r line; echo [$line] $(stty size)"],
+    terminal: { columns: 80, rows: 24 },
+  });
+  const type = (offset: number, text: string) =>
+    client.input({ ...id, offset, data: Buffer.from(text), terminal: { columns: 100, rows: 30 } });
+  expect([await type(0, "ab"), await type(5, "late"), await type(1, "bc\n")]).toEqual([2, 2, 4]);
+  expect((await outcome(id)).stdout).toContain("[abc] 30 100");
 });

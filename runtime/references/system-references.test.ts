@@ -56,3 +56,8 @@ test("values that are replaced while they are read are read anew", async () => {
     expect(values?.a).toBe(values?.b);
   }
 });
+
+test("the first values that a kubelet is still writing are none yet", async () => {
+  await mkdir(join(root, "secrets", "coming", "..1"), { recursive: true });
+  expect(await read("coming")).toEqual({});
+});

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { MissingReferenceError } from "#runtime/references/port.ts";
-import { type GitCredentials, gitCredentials } from "./credentials.ts";
+import { type GitCredentials, gitCredentials, secretsOf } from "./credentials.ts";
 
 const https = "https://example.com/a";
 const ssh = "ssh://git@example.com/a";
@@ -66,4 +66,14 @@ const bad: Record<string, { url: string; values: Record<string, string>; says: s
 test.each(Object.entries(bad))("refused without repeating a value: %s", (_, { url, values, says }) => {
   expect(() => credentials(url, values)).toThrow(MissingReferenceError);
   expect(() => credentials(url, values)).toThrow(says);
+});
+
+test("password and key are what no message may repeat, and nothing else", () => {
+  const key = bytes("key");
+  const all: GitCredentials[] = [
+    login("ada", "p"),
+    { transport: "ssh", key, knownHosts: bytes("hosts") },
+    { transport: "https" },
+  ];
+  expect([...all, undefined].map(secretsOf)).toEqual([["p"], [key], [], []]);
 });

@@ -79,7 +79,9 @@ test.each(["v1", "refs/tags/v1", "commit"])("exactly the ref is fetched: %s", as
 
 test("a ref that does not exist is told, with what is needed for a short commit id", async () => {
   const fetching = (ref: string, directory: string) => fetcher().fetch({ url: url(), ref, directory });
-  await expect(fetching("nope", await fresh())).rejects.toThrow(/could not fetch nope: .*nope/);
+  await expect(fetching("nope", await fresh())).rejects.toThrow(
+    /could not fetch nope: .*nope.*needs source.credentialsSecretName/s,
+  );
   await expect(fetching(first.slice(0, 8), await fresh())).rejects.toThrow(/a commit needs its full id/);
   await expect(fetching("nope", await fresh())).rejects.toBeInstanceOf(SourceFailedError);
 });

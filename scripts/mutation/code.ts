@@ -1,16 +1,19 @@
 import { globSync, mkdtempSync, readFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
-import { join, relative } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { Stryker } from "@stryker-mutator/core";
 import { type Equivalent, equivalents } from "./equivalents.ts";
 import { excludedMutations, type Place, placesOf, sample } from "./places.ts";
 
 /** Where faults are put, with the tests that look for them. */
 const areas = {
-  controllers: ["controllers/**/*.test.ts"],
+  controllers: ["controllers/**/*.test.ts", "test/integration/scheduler*.test.ts"],
   // An agent is tried with the API server that it works for.
-  runtime: ["runtime/**/*.test.ts", "test/integration/agent*.test.ts"],
-  workflows: ["workflows/**/*.test.ts"],
+  runtime: [
+    "runtime/**/*.test.ts",
+    "test/integration/{agent*,artifact-sweep,out-of-memory,storage-faults,workspace-use}.test.ts",
+  ],
+  workflows: ["workflows/**/*.test.ts", "cli/manifests/*.test.ts"],
   webhook: ["webhook/**/*.test.ts"],
   "extension-api": ["extension-api/**/*.test.ts"],
   client: ["{client,cli}/**/*.test.ts", "test/integration/library.test.ts"],
@@ -74,7 +77,12 @@ async function hunt(area: Area, places: readonly Place[], resume: string | undef
     dryRunTimeoutMinutes: 30,
     timeoutMS: 20_000,
   }).runMutationTest();
-  const tried = results.filter(({ status }) => status !== "Ignored");
+  // The results of an earlier hunt come back, too, also those of another sample.
+  const isDrawn = (fileName: string, line: number) =>
+    places.some(({ file, lines: [first, last] }) => resolve(file) === fileName && first <= line && line <= last);
+  const tried = results.filter(
+    ({ status, fileName, location }) => status !== "Ignored" && isDrawn(resolve(fileName), location.start.line),
+  );
   const missed = tried
     .filter(({ status }) => status === "Survived" || status === "NoCoverage")
     .map(({ fileName, location: { start, end }, replacement }) => {

@@ -7,6 +7,7 @@ export interface Place {
   readonly file: string;
   /** `line:column-line:column`; lines count from 1, columns from 0. */
   readonly range: string;
+  readonly lines: readonly [first: number, last: number];
   /** What stands there, and before it in its line: the same when lines come and go elsewhere. */
   readonly text: string;
   readonly faults: number;
@@ -48,19 +49,24 @@ export async function placesOf(file: string): Promise<Place[]> {
     .filter(({ status }) => status === undefined)
     .map(({ location: { start, end } }) => ({
       range: `${start.line + 1}:${start.column}-${end.line + 1}:${end.column}`,
-      text: `${lines[start.line]?.slice(0, start.column).trimStart()}\0${[...lines.slice(start.line, end.line), lines[end.line]?.slice(0, end.column)].join("\n").slice(start.column)}`,
+      text: `${lines[start.line]?.slice(0, start.column).trimStart()}\0${between(lines, start, end)}`,
+      lines: [start.line + 1, end.line + 1] as const,
       from: start.line * maxColumns + start.column,
       to: end.line * maxColumns + end.column,
     }));
-  const places = spans.map(({ range, text, from, to }) => ({
+  const places = spans.map(({ from, to, ...where }) => ({
     file,
-    range,
-    text,
+    ...where,
     faults: spans.filter((other) => other.from >= from && other.to <= to).length,
   }));
   const distinct = new Map(places.map((place) => [place.range, place]));
   return [...distinct.values()].filter(({ faults }) => faults <= mostFaults);
 }
+
+type Point = Readonly<Record<"line" | "column", number>>;
+
+const between = (lines: readonly string[], start: Point, end: Point): string =>
+  [...lines.slice(start.line, end.line), lines[end.line]?.slice(0, end.column)].join("\n").slice(start.column);
 
 /** No line is as long. */
 const maxColumns = 10_000;

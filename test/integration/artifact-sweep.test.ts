@@ -219,3 +219,13 @@ test.each(Object.entries(moves))(
     expect(await left()).toEqual(["moved"]);
   },
 );
+
+test("the log tells of a sweep that has removed something, and of no other", async () => {
+  world = await newWorld();
+  await stored("gone");
+  world.start();
+  for (let turn = 0; turn < 3; turn++) await nextSweep();
+  expect(world.logger.lines.filter(({ message }) => String(message).includes("are removed"))).toMatchObject([
+    { runs: 1 },
+  ]);
+});

@@ -84,3 +84,20 @@ test("a Run that refers to nothing costs no read", async () => {
   expect(await world.status("a")).toMatchObject({ phase: "Scheduled" });
   expect(world.server.counters.count("get", "runtimes.kruntimes.io")).toBe(0);
 });
+
+test.each([
+  ["get", "runtimes.kruntimes.io"],
+  ["patch", "runs.kruntimes.io"],
+])("a Retry-After for %s of %s holds back all Runs", async (...call) => {
+  const faults: Fault[] = [{ kind: "tooManyRequests", retryAfterMs: 5000 }];
+  world.server.faults.onRequest = ({ verb, resource }) =>
+    verb === call[0] && resource === call[1] ? faults.shift() : undefined;
+  await world.run("a", { env });
+  await world.settle();
+  await world.run("b");
+  const phases = async () => [(await world.status("a")).phase, (await world.status("b")).phase];
+  await world.elapse(4900);
+  expect(await phases()).toEqual(["Pending", "Pending"]);
+  await world.elapse(200);
+  expect(await phases()).toEqual(["Scheduled", "Scheduled"]);
+});

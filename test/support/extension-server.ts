@@ -1,6 +1,6 @@
 import { request } from "node:https";
 import type { ApiStatus } from "#api/meta.ts";
-import { type ApiServer, serveApi } from "#extension-api/server/https-server.ts";
+import { type Api, type ApiServer, serveApi } from "#extension-api/server/https-server.ts";
 import { addLogRoutes } from "#extension-api/server/log-routes.ts";
 import type { RequestHeaders } from "#extension-api/server/request-header.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
@@ -32,7 +32,11 @@ export class ExtensionServer {
   readonly #serving = makeCertificate("localhost");
   #server: ApiServer | undefined;
 
-  async start(world: Pick<LogWorld, "service">, config = requestHeaders): Promise<void> {
+  async start(
+    world: Pick<LogWorld, "service">,
+    config = requestHeaders,
+    moreRoutes?: (api: Api) => void,
+  ): Promise<void> {
     const { service } = world;
     this.#server = await serveApi({
       port: 0,
@@ -40,14 +44,16 @@ export class ExtensionServer {
       requestHeaders: config,
       logger: silentLogger,
       onAnswer: () => {},
-      routes: (api) =>
+      routes: (api) => {
+        moreRoutes?.(api);
         addLogRoutes(api, {
           service,
           clock: systemClock,
           logger: silentLogger,
           ending: this.ending.signal,
           sent: () => {},
-        }),
+        });
+      },
     });
   }
 

@@ -9,7 +9,7 @@ import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
 import type { Client } from "#kube/resource.ts";
-import { silentLogger } from "#kube/silent-logger.ts";
+import { memoryLogger } from "#kube/testing/memory-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { isConflict } from "#kube/transport.ts";
@@ -54,6 +54,7 @@ export class AgentWorld {
   readonly files: Files;
   readonly volume: Files;
   readonly store: ArtifactStore;
+  readonly logger = memoryLogger();
   readonly sink = new MemorySink();
   readonly references = new MemoryReferences();
   readonly executor: SimulatedExecutor;
@@ -112,7 +113,7 @@ export class AgentWorld {
       client: createClient(guarded("api", memoryTransport(this.api, this.clock))),
       clock: this.clock,
       random: this.random,
-      logger: silentLogger,
+      logger: this.logger,
       executor: guarded("executor", this.executor),
       files: guarded("files", this.files),
       store: this.hasStore ? guarded("store", this.store) : undefined,

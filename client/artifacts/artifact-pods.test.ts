@@ -1,0 +1,22 @@
+import { expect, test } from "vitest";
+import { podContainers } from "#api/pod-layout.ts";
+import type { Pod } from "#kube/builtin.ts";
+import { agentsAmong } from "./artifact-pods.ts";
+
+const pod = (name: string, status: Pod["status"] & object): Pod => ({
+  metadata: { name, uid: name },
+  spec: { containers: [] },
+  status,
+});
+const container = (name: string, state: object) => ({ name, ready: false, restartCount: 0, state });
+
+test("a Pod that is not ready is asked after the others, and only while its agent runs", () => {
+  const all = [
+    pod("agent", { initContainerStatuses: [container(podContainers.agent, { running: {} })] }),
+    pod("program", {
+      containerStatuses: [container("runtime", { running: {} }), container(podContainers.agent, { waiting: {} })],
+    }),
+    pod("ready", { conditions: [{ type: "Ready", status: "True" }] }),
+  ];
+  expect(agentsAmong(all).map(({ metadata }) => metadata.name)).toEqual(["ready", "agent"]);
+});

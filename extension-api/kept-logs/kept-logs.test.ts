@@ -1,0 +1,91 @@
+import { createServer, type ServerResponse } from "node:http";
+import { type Duplex, duplexPair } from "node:stream";
+import { gzipSync } from "node:zlib";
+import { expect, onTestFinished, test } from "vitest";
+import { labels } from "#api/labels.ts";
+import { encodeRecord } from "#api/log-record.ts";
+import { pods } from "#kube/builtin.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import type { AgentLog, LogLine } from "../logs/ports.ts";
+import { keptLogs } from "./kept-logs.ts";
+
+const namespace = "default";
+const wanted = { namespace, runtime: "bash", runUid: "u", pod: "p4", from: 2, to: 3, endedMs: 0 };
+const record = (run: string, message: string) =>
+  encodeRecord({ run, attempt: 1, seq: 1, time: "2026-01-01T00:00:00Z", stream: "stdout", message });
+const kept = (attempt = "") =>
+  gzipSync(record("u", `${attempt}a`) + record("other", "foreign") + record("u", `${attempt}b`));
+const messages = (lines: readonly LogLine[]) => lines.map(({ text }) => JSON.parse(text).message);
+const forwards = async (log: AgentLog, position?: string) =>
+  (await Array.fromAsync(log.forwards("u", position, 0))).flatMap(({ lines }) => lines);
+
+/** Four Pods whose agents answer so. */
+async function agents(answer: (response: ServerResponse, attempt?: string) => void) {
+  const plane = new ControlPlane();
+  onTestFinished(() => plane.stop());
+  for (const name of ["p1", "p2", "p3", "p4"]) {
+    const metadata = { name, namespace, labels: { [labels.runtime]: "bash", [labels.keepsLogs]: "true" } };
+    await plane.create(
+      pods,
+      { metadata, spec: { containers: [{ name: "runtime", image: "x" }] } },
+      { conditions: [{ type: "Ready", status: "True" }] },
+    );
+  }
+  const server = createServer((request, response) => answer(response, request.url?.at(-1)));
+  const links: { name: string; connection: Duplex }[] = [];
+  const clock = new VirtualClock();
+  const logs = keptLogs({
+    client: plane.client,
+    clock,
+    async link({ name }) {
+      const [connection, other] = duplexPair();
+      server.emit("connection", other);
+      links.push({ name, connection });
+      return connection;
+    },
+  });
+  return { clock, links, open: (runtime = "bash") => logs.open({ ...wanted, runtime }, new AbortController().signal) };
+}
+
+test("the wanted attempts are one log, from any place and backwards, without records of other Runs", async () => {
+  const { open, clock } = await agents((response, attempt) => response.end(kept(attempt)));
+  const log = (await open()) ?? expect.unreachable();
+  const all = await forwards(log);
+  expect(messages(all)).toEqual(["2a", "2b", "3a", "3b"]);
+  for (const [index, { end }] of all.entries()) expect(await forwards(log, end)).toEqual(all.slice(index + 1));
+  const { batches, end } = await log.newest("u", 0);
+  expect((await Array.fromAsync(batches)).toReversed().flat()).toEqual(all);
+  expect(await forwards(log, end)).toEqual([]);
+  expect(clock.pending, "no time limit is left that would cut a slow reader off").toBe(0);
+});
+
+test("an attempt that was not kept says so, and without any there is no log", async () => {
+  const some = await agents((response, attempt) =>
+    attempt === "2" ? response.end(kept(attempt)) : response.writeHead(404).end(),
+  );
+  expect(messages(await forwards((await some.open()) ?? expect.unreachable()))).toEqual([
+    "2a",
+    "2b",
+    expect.stringContaining("nothing of attempt 3 is kept"),
+  ]);
+  expect(await some.open("without-pods")).toBeUndefined();
+  expect(await (await agents((response) => response.writeHead(404).end())).open()).toBeUndefined();
+});
+
+test("the question whether there is a log leaves no download open", async () => {
+  const { open, links } = await agents((response) => response.write(kept()));
+  await open();
+  await expect.poll(() => links.map(({ connection }) => connection.destroyed)).toEqual([true]);
+});
+
+test("three agents are asked, first the one that printed it, and their reason is passed on", async () => {
+  const { open, links } = await agents((response) => response.writeHead(503).end("no such bucket"));
+  await expect(open()).rejects.toThrow("cannot be read now: no such bucket");
+  expect(links.map(({ name }) => name)).toEqual(["p4", "p1", "p2"]);
+});
+
+test("an agent that is silent is given up", async () => {
+  const { open, clock } = await agents(() => clock.advance(15_000));
+  await expect(open()).rejects.toThrow("the store does not answer");
+});

@@ -1,0 +1,49 @@
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { connect } from "node:net";
+import { tmpdir } from "node:os";
+import { expect, onTestFinished, test } from "vitest";
+import { WebSocket } from "ws";
+import { SessionRelay } from "#agent-link/session-relay.ts";
+import { runs } from "#api/resources.ts";
+import { sessionPath, sessionProtocol, sessionsRoot } from "#api/session-api.ts";
+import { silentLogger } from "#kube/silent-logger.ts";
+import { serveServices } from "#runtime/agent/service-port.ts";
+import { SessionStage } from "#runtime/testing/session-stage.ts";
+import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { ExtensionServer, frontProxy } from "#test/support/extension-server.ts";
+import { LogWorld } from "#test/support/log-world.ts";
+import { addSessionRoutes } from "./session-routes.ts";
+
+test("a WebSocket of the API server is carried to the agent of the session, in both directions", async () => {
+  const plane = new ControlPlane();
+  const session = await new SessionStage().open();
+  const directory = await mkdtemp(`${tmpdir()}/session-`);
+  const socket = `${directory}/s`;
+  const agent = await serveServices({ socket }, { clock: plane.clock, logger: silentLogger, find: () => session });
+  const api = new ExtensionServer();
+  onTestFinished(async () => {
+    await api.stop();
+    agent.close();
+    plane.stop();
+    await rm(directory, { recursive: true });
+  });
+  const placed = { assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1 };
+  const claimed = { ...placed, attempt: 1, startTime: "2026-01-01T00:00:00Z" };
+  await plane.create(
+    runs,
+    { metadata: { name: "s", namespace: "default" }, spec: { runtime: "bash", mode: { session: {} } } },
+    { phase: "Scheduled", ...placed },
+    { phase: "Running", ...claimed },
+    { phase: "Ready", ...claimed, endpoint: agent.endpoint },
+  );
+  const relay = new SessionRelay(plane.client, async () => connect(socket));
+  await api.start(new LogWorld("pods/log"), undefined, (app) => addSessionRoutes(app, relay));
+  const identity = { ca: api.ca, cert: frontProxy.cert, key: frontProxy.key, headers: { "x-remote-user": "ada" } };
+  const caller = new WebSocket(api.url + sessionPath("default", "s"), sessionProtocol, identity);
+  await once(caller, "open");
+  caller.send('{"type":"list"}');
+  const [answer] = await Promise.race([once(caller, "message"), once(caller, "close")]);
+  expect(JSON.parse(answer)).toEqual({ type: "operations", operations: [] });
+  expect((await api.ask(sessionsRoot)).code).toBe(200);
+});

@@ -1,0 +1,86 @@
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { RunSpec } from "#api/kinds/run.ts";
+import { runs } from "#api/resources.ts";
+import { AgentWorld } from "./support/agent-world.ts";
+
+let world: AgentWorld;
+beforeEach(() => {
+  world = new AgentWorld();
+});
+afterEach(() => {
+  world.crash();
+  world.api.close();
+});
+
+async function assigned(name: string, spec: Partial<RunSpec> = {}) {
+  await world.createRun(name, spec);
+  return world.assign(name);
+}
+const errors = () => world.logger.lines.filter(({ level }) => level === "error");
+
+test("a program that cannot be followed fails its Run, and the log names that Run", async () => {
+  world.hold = (point) => (point === "executor.watch" ? Promise.reject(new Error("unheard of")) : undefined);
+  world.start();
+  const { metadata } = await assigned("a");
+  expect(await world.untilOver("a")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
+  expect(errors()[0]).toMatchObject({ run: "default/a", runUid: metadata.uid, attempt: 1 });
+});
+
+test("an agent that is stopped while it reports an end does not blame the API server", async () => {
+  world.watcher = (point) => {
+    if (point.startsWith("api.request P") && world.executor.starts.size === 1) world.crash();
+  };
+  world.start();
+  await assigned("a");
+  await world.until(() => world.agent === undefined);
+  await world.clock.elapse(1000);
+  expect(errors()).toEqual([]);
+});
+
+test("an agent that is stopped while it waits for its executor asks no more", async () => {
+  const asked: string[] = [];
+  world.executor.crash();
+  world.start();
+  await world.clock.elapse(1010);
+  world.watcher = (point) => void asked.push(point);
+  world.agent?.stop();
+  await world.clock.elapse(1000);
+  expect(asked).toEqual([]);
+});
+
+test("a Run that is cancelled before its program began says why, and nothing of a program", async () => {
+  const { metadata } = await assigned("a");
+  await world.client.of(runs).patch(metadata, { spec: { termination: { mode: "Immediate", message: "not needed" } } });
+  world.start();
+  expect(await world.untilOver("a")).toMatchObject({
+    phase: "Cancelled",
+    message: expect.stringMatching(/not needed$/),
+  });
+});
+
+test("what a Run with `shared` writes for later ones reaches those with `shared`, below their own, and no others", async () => {
+  const started: unknown[] = [];
+  world.hold = (point, [request]) => void (point === "executor.execute" && started.push(request));
+  const writing = (content: string) => () => ({
+    durationMs: 1,
+    writesFiles: [
+      { path: "$KRUNTIME_ENV", content },
+      { path: "$KRUNTIME_PATH", content: "/a\r\n/b\n" },
+    ],
+  });
+  world.programs.set("first", writing("A=handed\nB=handed\n")).set("second", writing("KRUNTIME_RUN_UID=x\n"));
+  await world.createWorkspace("ws");
+  world.start();
+  const plain = { workspace: { name: "ws" }, env: ["A", "B"].map((name) => ({ name, value: "own" })) };
+  const shared = { ...plain, mode: { task: { shared: { ownEnv: ["B"] } } } };
+  for (const [name, spec] of Object.entries({ first: shared, plain, second: shared, last: shared })) {
+    await assigned(name, spec);
+    await world.untilOver(name);
+  }
+  expect(started).toMatchObject([
+    { env: { CI: "true" } },
+    { env: { A: "own" } },
+    { env: { A: "handed", B: "own" }, pathPrefix: "/b:/a" },
+  ]);
+  expect((await world.status("last")).message).toContain("KRUNTIME_RUN_UID is set by the platform");
+});
