@@ -8,3 +8,6 @@ export const reservedPrefix = "KRUNTIME_";
 export function isReservedVariable(name: string): boolean {
   return name.startsWith(reservedPrefix) || ours.has(name);
 }
+
+/** What a shell takes as the name of a variable. */
+export const variableName = /^[A-Za-z_][A-Za-z0-9_]*$/;

@@ -1,4 +1,4 @@
-import { isReservedVariable } from "#api/environment.ts";
+import { isReservedVariable, variableName } from "#api/environment.ts";
 import { forbidden, invalid, tooLong } from "#api/validation/rule.ts";
 import { compileTemplate, type Template } from "./expressions/compile.ts";
 import { limits } from "./expressions/limits.ts";
@@ -8,7 +8,6 @@ import type { EnvPlan } from "./plan.ts";
 import { truthWords } from "./yaml-words.ts";
 
 /** Names that shells, Python and JavaScript all can read. */
-const variableName = /^[A-Za-z_][A-Za-z0-9_]*$/;
 
 const noEnv: { env: EnvPlan; errors: readonly FieldError[] } = { env: new Map(), errors: [] };
 

@@ -1,4 +1,5 @@
 import { type Static, Type } from "@sinclair/typebox";
+import { variableName } from "#api/environment.ts";
 import type { Resource } from "../meta.ts";
 import { retryableRunFailures } from "../reasons.ts";
 import { runPhases } from "../run-phases.ts";
@@ -247,7 +248,7 @@ const EnvVar = Type.Object(
       description: "Variable name; names beginning with KRUNTIME_ are reserved.",
       minLength: 1,
       maxLength: 256,
-      pattern: "^[A-Za-z_][A-Za-z0-9_]*$",
+      pattern: variableName.source,
     }),
     value: Type.Optional(Type.String({ description: "Its value.", maxLength: 32768 })),
     valueFrom: Type.Optional(

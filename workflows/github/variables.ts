@@ -1,9 +1,10 @@
 /** Where the value of `${{ env.NAME }}` comes from. */
+import { variableName } from "#api/environment.ts";
 import { isBuiltIn } from "./actions.ts";
 import { isMap, type Map_, membersOf } from "./model.ts";
 
 /** Whether a shell takes it as the name of a variable; `cache-name` serves expressions only. */
-export const isVariable = (name: string): boolean => /^[A-Za-z_]\w*$/.test(name);
+export const isVariable = (name: string): boolean => variableName.test(name);
 
 /**
  * A workflow with the values of `${{ env.NAME }}` written in where no variable can bring them: under a name that is none, and in names of
