@@ -15,6 +15,7 @@ import { after, done, type Outcome } from "#kube/outcome.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreRun, runMachine, runStatus } from "#machines/run.ts";
 import { nextDeadline, observe, type Seen } from "./observe.ts";
+import { Sightings } from "./sightings.ts";
 
 /** What is seen, and whether it is more than the caches know. */
 interface Gathered extends Seen {
@@ -26,13 +27,12 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
   const { client, clock } = deps;
   const runClient = client.of(runs);
   const controller = createController({ name: "run-recovery", reconcile, workers: 8, ...deps });
-  /** When each attempt that is at work was first seen so, by the UID of its Run. */
-  const sightings = new Map<string, { readonly attempt: number | undefined; readonly since: number }>();
+  const sightings = new Sightings();
 
   informers.runs.onChange((old, next) => {
     const run = next ?? old;
     if (run === undefined) return;
-    noteSighting(run, next?.status);
+    sightings.note(run.metadata.uid, next?.status, clock.now());
     // One that has ended gives up its place in the queue, where it may else wait for a deadline of hours.
     if (
       (next !== undefined && isAtRisk(next)) ||
@@ -55,20 +55,6 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
       if (isOurs && isAtRisk(run)) controller.enqueue(keyOf(run));
     }
   });
-
-  /** @param status as it is now; undefined when the Run is gone */
-  function noteSighting({ metadata }: Run, status: RunStatus | undefined): void {
-    const uid = metadata.uid;
-    if (status?.phase !== "Running") sightings.delete(uid);
-    else if (sightings.get(uid)?.attempt !== status.attempt) {
-      sightings.set(uid, { attempt: status.attempt, since: clock.now() });
-    }
-  }
-
-  function sightingOf({ metadata, status }: Run): number | undefined {
-    const sighting = sightings.get(metadata.uid);
-    return sighting !== undefined && sighting.attempt === status?.attempt ? sighting.since : undefined;
-  }
 
   function isAtRisk(run: Run): boolean {
     const { phase, assignmentEpoch = 0 } = run.status ?? {};
@@ -115,7 +101,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
       run,
       pod: informers.pods.get(inNamespace(run.status?.assignedPod)),
       runtimeExists: informers.runtimes.get(inNamespace(run.spec.runtime)) !== undefined,
-      runningSince: sightingOf(run),
+      runningSince: sightings.since(run),
     };
     if (observe(cached, run.status ?? { phase: "Pending" }, clock.now()) === undefined) return cached;
     const namespace = run.metadata.namespace;
@@ -136,7 +122,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
       run: live,
       pod: pod ?? lastSeen,
       runtimeExists: runtime !== undefined,
-      runningSince: sightingOf(live),
+      runningSince: sightings.since(live),
     };
   }
 

@@ -1,7 +1,9 @@
+import { queryObjects } from "node:v8";
 import { expect, test } from "vitest";
 import type { LogItem } from "#api/log-api.ts";
 import { timestamp } from "#api/time.ts";
 import { type Followed, LogWorld } from "#test/support/log-world.ts";
+import { LiveLog } from "./live.ts";
 
 const numbered = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, n) => `line ${from + n}`);
 const messages = (items: readonly LogItem[]) => items.map(({ message }) => message);
@@ -262,4 +264,13 @@ test("the stream ends when the Run has ended and its last words are read, howeve
   expect((await next)?.message).toBe("line 2");
   world.pod("p1").print(world.line("a", 3, "", { stream: "system", last: true }));
   expect(await followed.next()).toBeUndefined();
+});
+
+test("nothing is remembered of a Pod when its last follower has left", async () => {
+  const world = going();
+  const count = () => queryObjects(LiveLog);
+  const before = count();
+  await world.follow("a").then((followed) => followed.leave());
+  await expect.poll(count, { interval: 500 }).toBeLessThanOrEqual(before);
+  expect(world.podLogs.stats().streams).toBe(0);
 });

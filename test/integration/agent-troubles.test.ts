@@ -84,3 +84,13 @@ test("what a Run with `shared` writes for later ones reaches those with `shared`
   ]);
   expect((await world.status("last")).message).toContain("KRUNTIME_RUN_UID is set by the platform");
 });
+
+test("an agent that is stopped in the middle of a question does not blame its executor", async () => {
+  world.watcher = (point) => point === "executor.health" && world.crash();
+  world.start();
+  await world.clock.elapse(1000);
+  expect([world.agent, world.logger.lines.filter(({ message }) => /executor/.test(String(message)))]).toEqual([
+    undefined,
+    [],
+  ]);
+});

@@ -101,3 +101,13 @@ test.each([
   await world.elapse(200);
   expect(await phases()).toEqual(["Scheduled", "Scheduled"]);
 });
+
+test("a fault of our own while the Runtime is read is logged as an error, not as trouble of the API server", async () => {
+  const { transport } = world.client;
+  const { request } = transport;
+  transport.request = (asked) =>
+    asked.path.endsWith("/runtimes/bash") ? Promise.reject(new TypeError("ours")) : request(asked);
+  await world.run("b", { env });
+  await world.settle();
+  expect(world.errors.splice(0)).toEqual([expect.stringContaining("TypeError: ours")]);
+});
