@@ -1,4 +1,5 @@
 /** `npm run soak`: steady work for KRT_SOAK_MINUTES (default 30), and what the processes of the cluster on this machine hold meanwhile. */
+
 import { readdirSync } from "node:fs";
 import { setInterval } from "node:timers/promises";
 import { expect, test } from "vitest";
@@ -9,6 +10,7 @@ import { sizeOf, textOf } from "#runtime/executor/memory/cgroup.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { bashRun, bashRuntime, finished, installPlatform, readyRuntime } from "../platform.ts";
 import { adminClient, testNamespace, until } from "../support.ts";
+import { collectGarbage } from "./collect.ts";
 
 const minutes = Number(process.env.KRT_SOAK_MINUTES ?? 30);
 
@@ -19,9 +21,7 @@ function sample() {
     .filter(({ pid }) => textOf(`/proc/${pid}/environ`).includes("KUBERNETES_SERVICE_HOST="));
   const programs = inPods.flatMap(({ pid }) => {
     const [, name] = /^(?!.*tini).*kruntimes\.mjs\0([\w-]+)/s.exec(textOf(`/proc/${pid}/cmdline`)) ?? [];
-    return name === undefined
-      ? []
-      : [{ name, pid, mebibytes: Math.round(sizeOf(pid) / 2 ** 20), files: readdirSync(`/proc/${pid}/fd`).length }];
+    return name === undefined ? [] : [{ name, pid, files: readdirSync(`/proc/${pid}/fd`).length }];
   });
   return { processes: inPods.length, programs };
 }
@@ -50,25 +50,32 @@ test("memory stays flat; files and processes come back to what they were", {
     await until(client, workflowRuns, metadata, ({ status }) => status?.phase === "Succeeded");
   }
   await batch();
-  const first = sample();
-  const samples = [first];
-  const end = Date.now() + minutes * 60_000;
-  for await (const _ of setInterval(3000)) {
-    await batch();
-    samples.push(sample());
-    if (Date.now() > end) break;
+  const rows = sample().programs.map(({ name, pid }) => ({ name, pid, own: [] as number[], heap: [] as number[] }));
+  /** After a collection: left alone, V8 shrinks and grows a process by a third, at times of its own. */
+  async function weigh(): Promise<void> {
+    for (const { pid, own, heap } of rows) {
+      heap.push((await collectGarbage(pid)) / 2 ** 20);
+      own.push(sizeOf(pid) / 2 ** 20);
+    }
   }
-  // A heap swings with its collections, and takes a while to find its size: what counts is the least of each sixth of the time.
-  const rows = sample().programs.map(({ name, pid }) => {
-    const sizes = samples.map(({ programs }) => programs.find((other) => other.pid === pid)?.mebibytes ?? Number.NaN);
-    const sixths = Map.groupBy(sizes, (_, at) => Math.floor((at * 6) / sizes.length));
-    return { name, least: [...sixths.values()].map((some) => Math.min(...some)) };
-  });
-  process.stdout.write(
-    `${batches * 6} Runs; MiB:\n${rows.map(({ name, least }) => `${name} ${least.join(" ")}\n`).join("")}`,
-  );
+  await weigh();
+  const first = sample();
+  for (let sixth = 0; sixth < 6; sixth++) {
+    const end = Date.now() + minutes * 10_000;
+    for await (const _ of setInterval(3000)) {
+      await batch();
+      if (Date.now() > end) break;
+    }
+    await weigh();
+  }
+  process.stdout.write(`${batches * 6} Runs; MiB at the start and after each sixth of the time:\n`);
   expect(new Set(rows.map(({ name }) => name)).size).toBe(6);
-  for (const { name, least } of rows) expect.soft(least.at(-1), name).toBeLessThan((least[2] ?? 0) * 1.15);
+  for (const { name, own, heap } of rows) {
+    for (const [what, sizes] of Object.entries({ own, heap })) {
+      process.stdout.write(`${name} ${what} ${sizes.map((size) => size.toFixed(1)).join(" ")}\n`);
+      expect.soft(sizes.at(-1), `${name} ${what}`).toBeLessThan((sizes[3] ?? 0) * 1.15);
+    }
+  }
   const more = ({ processes, programs } = sample()) => ({
     processes: Math.max(0, processes - first.processes),
     files: programs.filter(({ pid, files }) => files > (first.programs.find((then) => then.pid === pid)?.files ?? 0)),
