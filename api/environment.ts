@@ -9,5 +9,5 @@ export function isReservedVariable(name: string): boolean {
   return name.startsWith(reservedPrefix) || ours.has(name);
 }
 
-/** What a shell takes as the name of a variable. */
+/** Names of variables that shells, Python and JavaScript all can read. */
 export const variableName = /^[A-Za-z_][A-Za-z0-9_]*$/;

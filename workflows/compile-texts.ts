@@ -7,8 +7,6 @@ import { type FieldError, under } from "./field-error.ts";
 import type { EnvPlan } from "./plan.ts";
 import { truthWords } from "./yaml-words.ts";
 
-/** Names that shells, Python and JavaScript all can read. */
-
 const noEnv: { env: EnvPlan; errors: readonly FieldError[] } = { env: new Map(), errors: [] };
 
 /** The variables of a workflow, an Action, a job or a step: texts with expressions, numbers and truth values. */

@@ -268,9 +268,11 @@ test("the stream ends when the Run has ended and its last words are read, howeve
 
 test("nothing is remembered of a Pod when its last follower has left", async () => {
   const world = going();
-  const count = () => queryObjects(LiveLog);
+  const count = () => queryObjects(LiveLog, { format: "count" });
   const before = count();
   await world.follow("a").then((followed) => followed.leave());
+  // The requests that the world has noted lead back to who made them.
+  world.requests.length = 0;
   await expect.poll(count, { interval: 500 }).toBeLessThanOrEqual(before);
   expect(world.podLogs.stats().streams).toBe(0);
 });

@@ -45,5 +45,8 @@ test("a WebSocket of the API server is carried to the agent of the session, in b
   caller.send('{"type":"list"}');
   const [answer] = await Promise.race([once(caller, "message"), once(caller, "close")]);
   expect(JSON.parse(answer)).toEqual({ type: "operations", operations: [] });
+  const headers = { ...identity.headers, connection: "Upgrade", upgrade: "websocket" };
+  const refused = await api.ask(sessionPath("default", "none"), { headers });
+  expect([refused.status().status, refused.headers.connection]).toEqual(["Failure", "close"]);
   expect((await api.ask(sessionsRoot)).code).toBe(200);
 });
