@@ -271,8 +271,6 @@ test("nothing is remembered of a Pod when its last follower has left", async () 
   const count = () => queryObjects(LiveLog, { format: "count" });
   const before = count();
   await world.follow("a").then((followed) => followed.leave());
-  // The requests that the world has noted lead back to who made them.
-  world.requests.length = 0;
   await expect.poll(count, { interval: 500 }).toBeLessThanOrEqual(before);
   expect(world.podLogs.stats().streams).toBe(0);
 });

@@ -3,8 +3,8 @@ import type { Cancel, Clock } from "#kube/ports.ts";
 /** Told of each call that a process makes of the world, before and after it; may end the process there. */
 export type PointWatcher = (life: Life, point: string, when: "before" | "after") => void;
 
-/** What a dead process waits for. */
-const never = new Promise<never>(() => {});
+/** What a dead process waits for. A new one each time: one for all would keep every world that ever was. */
+const never = () => new Promise<never>(() => {});
 
 /**
  * One process from its start to its end. It reaches the world only through ports that are guarded here: from the moment
@@ -54,13 +54,13 @@ export class Life {
   /** Lets a call through while the process lives; a dead one waits for its answer for ever. */
   async call<T>(point: string, work: () => Promise<T>): Promise<T> {
     this.#watcher(this, point, "before");
-    if (!this.#alive) return never;
+    if (!this.#alive) return never();
     try {
       return await work();
     } finally {
       if (this.#alive) this.#watcher(this, point, "after");
       // Also in place of an error.
-      if (!this.#alive) await never;
+      if (!this.#alive) await never();
     }
   }
 

@@ -1,6 +1,8 @@
+import { queryObjects } from "node:v8";
 import { expect, test } from "vitest";
 import { explainFailure } from "./failure.ts";
 import { simulate } from "./simulate.ts";
+import { World } from "./world.ts";
 
 /** Worlds that have shown a fault, with its kind. Changes of the code change what happens in them, so each fault has a test of its own, too. */
 const seeds: Record<string, number> = {
@@ -13,4 +15,12 @@ const seeds: Record<string, number> = {
 test.each(Object.entries(seeds))("%s", async (_, seed) => {
   const result = await simulate({ seed });
   if (result.violations.length > 0) expect.fail(await explainFailure(result, { seed }));
+});
+
+test("a world that is over is garbage, or no thread would get through thousands", async () => {
+  const count = () => queryObjects(World, { format: "count" });
+  const before = count();
+  for (const seed of [294, 639, 1349, 2101]) await simulate({ seed, seconds: 50 });
+  // V8 may hold on to what it has run last.
+  await expect.poll(count, { interval: 1000 }).toBeLessThanOrEqual(before + 1);
 });

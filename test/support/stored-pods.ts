@@ -12,9 +12,7 @@ const form = /^\/api\/v1\/namespaces\/[^/]+\/pods\/([^/]+)(\/log)?$/;
 
 /** An API server that knows Pods and the logs of their agents. */
 export function podServer(pods: ReadonlyMap<string, StoredPod>, state: { unavailable: boolean }): Transport {
-  const requests: ApiRequest[] = [];
   const find = (request: ApiRequest) => {
-    requests.push(request);
     const name = form.exec(request.path)?.[1] ?? "";
     const pod = pods.get(name);
     if (pod === undefined) throw new StatusError(failure(404, "NotFound", `pods "${name}" not found`));
