@@ -10,6 +10,7 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { createAnswering } from "./answer.ts";
+import { answersWithoutTarget } from "./without-target.ts";
 
 export interface ActionSettings {
   /** How long an action is kept after it was answered, in seconds. */
@@ -43,8 +44,12 @@ export function createWorkflowActionController(
   const controller = createController({ name: "workflow-action", reconcile, workers: 4, ...deps });
   /** What runs that are gone had made of actions that are not told yet, by the UIDs of these. */
   const lastWords = new Map<string, AppliedAction>();
+  const decided = answersWithoutTarget(informers);
   informers.workflowActions.onChange((old, next) => {
-    if (old !== undefined && (next === undefined || hasEnded(next))) lastWords.delete(old.metadata.uid);
+    if (old !== undefined && (next === undefined || hasEnded(next))) {
+      lastWords.delete(old.metadata.uid);
+      decided.delete(old.metadata.uid);
+    }
     if (next !== undefined) controller.enqueue(keyOf(next));
   });
   informers.workflowRuns.onChange((old, next) => {
@@ -66,20 +71,28 @@ export function createWorkflowActionController(
   }
 
   async function bind(action: WorkflowAction): Promise<Outcome> {
-    const { namespace } = action.metadata;
+    const { namespace, uid } = action.metadata;
+    const earlier = decided.get(uid);
+    if (earlier !== undefined) {
+      const live = await answering.find(action.metadata, namespace);
+      if (live !== undefined) await answering.answer(live, earlier);
+      return done;
+    }
     const { name } = action.spec.workflowRef;
-    if (whyNotFound(action, informers.workflowRuns.get(`${namespace}/${name}`)) === undefined) return done;
+    const hasTarget = () => whyNotFound(action, informers.workflowRuns.get(`${namespace}/${name}`)) === undefined;
+    if (hasTarget()) return done;
     // A cache may be behind, and the answer is for ever.
     const target = await orNothing(client.of(workflowRuns).get({ name, namespace }));
-    const { uid } = action.metadata;
     // A run that is being deleted still says what was made of the action.
     const record = target?.status?.appliedActions?.find((each) => each.uid === uid) ?? lastWords.get(uid);
     const message = whyNotFound(action, target);
     if (message === undefined) return after(lookAgainMs, "the cache does not know the target yet");
-    const live = await answering.find({ uid, name: action.metadata.name }, namespace);
-    if (live === undefined) return done;
+    const live = await answering.find(action.metadata, namespace);
+    if (live === undefined || hasEnded(live) || hasTarget()) return done;
     const at = timestamp(clock.now());
-    await answering.answer(live, record ?? { at, outcome: "Failed", reason: "WorkflowNotFound", message });
+    const answer = record ?? ({ at, outcome: "Failed", reason: "WorkflowNotFound", message } as const);
+    decided.set(uid, answer);
+    await answering.answer(live, answer);
     return done;
   }
 

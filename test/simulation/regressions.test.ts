@@ -10,6 +10,7 @@ const seeds: Record<string, number> = {
   "a Run and its workspace are deleted while no agent is there": 1349,
   "a Terminate is seen in the same pass as the end of a step": 294,
   "a suspended run with a run below it is terminated": 639,
+  "a run comes while its action is told that there is none": 4266,
 };
 
 test.each(Object.entries(seeds))("%s", async (_, seed) => {

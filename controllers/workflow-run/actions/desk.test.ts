@@ -245,3 +245,24 @@ test("an action without any label is seen and answered like every other", async 
   expect((await world.action("bare")).metadata.labels).toBeUndefined();
   expect(await statusOf("bare")).toMatchObject({ phase: "Succeeded" });
 });
+
+test.each([
+  ["get", "Succeeded", "Suspended"],
+  ["update", "Failed", "Running"],
+])(
+  "a run that comes during the %s by which its action is being refused: answer and effect agree",
+  async (slow, ...phases) => {
+    const { faults } = world.plane.api;
+    let calls = 0;
+    faults.onRequest = (request) => {
+      if (isStatusWrite(request, "workflowruns")) return { kind: "delay", ms: 2000 };
+      const isSlow = request.verb === slow && request.resource.startsWith("workflowactions.") && calls++ === 0;
+      return isSlow ? { kind: "delay", ms: 1000 } : undefined;
+    };
+    await world.create("ci", "Suspend", {}, { name: "hold" });
+    await world.plane.settle();
+    await world.run("ci", chain);
+    await world.plane.elapse(60_000);
+    expect([(await statusOf("hold"))?.phase, (await world.status("ci")).phase]).toEqual(phases);
+  },
+);

@@ -3,7 +3,7 @@ import { type AppliedAction, maxAppliedActions, type WorkflowRun } from "#api/ki
 import { keyOf } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { createAnswering, stamp, whyNotFound } from "#controllers/workflow-action/index.ts";
+import { answersWithoutTarget, createAnswering, stamp, whyNotFound } from "#controllers/workflow-action/index.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { inOrder } from "./drain.ts";
 
@@ -37,6 +37,7 @@ export interface ActionDesk {
 export function createActionDesk(deps: ControllerDeps, informers: Informers): ActionDesk {
   const runs = deps.client.of(workflowRuns);
   const answering = createAnswering(deps, informers);
+  const decided = answersWithoutTarget(informers);
   /** By UID of the run: UIDs of actions that were answered, or are gone, as a live read has shown. */
   const told = new Map<string, Set<string>>();
   const toldOf = (run: WorkflowRun) => told.get(run.metadata.uid) ?? new Set<string>();
@@ -48,6 +49,7 @@ export function createActionDesk(deps: ControllerDeps, informers: Informers): Ac
       (action.status?.phase ?? "Pending") === "Pending" &&
       action.metadata.deletionTimestamp === undefined &&
       !recorded.has(action.metadata.uid) &&
+      !decided.has(action.metadata.uid) &&
       whyNotFound(action, run) === undefined;
     return informers.workflowActions.byIndex("target", keyOf(run)).filter(isOpen);
   }
