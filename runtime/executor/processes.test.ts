@@ -344,3 +344,11 @@ test("a terminal gets its input once, however often that is sent, and a new size
   expect([await type(0, "ab"), await type(5, "late"), await type(1, "bc\n")]).toEqual([2, 2, 4]);
   expect((await outcome(id)).stdout).toContain("[abc] 30 100");
 });
+
+test("an executor that starts and stops beside this one ends none of its programs", async () => {
+  const id = await startScript("echo $$; exec sleep 100");
+  const pids = await printedNumbers(id, 1);
+  await (await startExecutor({ socketPath: `${directory}/other`, interpreter: "bash" })).stop(0);
+  expect(pids.map(isAlive)).toEqual([true]);
+  await client.cancel(id, 0);
+});

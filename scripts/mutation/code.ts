@@ -53,7 +53,8 @@ export async function* huntCode(
 }
 
 /** What only tests use is not looked at. */
-const isSource = (file: string) => !/\.(?:test|gen|d)\.ts$|cases\.ts$|\/testing\/|\/conformance-/.test(file);
+const isSource = (file: string) =>
+  !/\.(?:test|gen|d)\.ts$|(?:cases|-contract)\.ts$|\/testing\/|\/conformance-/.test(file);
 
 async function hunt(area: Area, places: readonly Place[], resume: string | undefined): Promise<Hunt> {
   const results = await new Stryker({

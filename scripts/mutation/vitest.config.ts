@@ -5,7 +5,7 @@ export default defineConfig({
   test: {
     include: ["**/*.test.ts"],
     exclude: ["**/node_modules/**", "**/{throughput,leak}.test.ts"],
-    setupFiles: ["test/setup/fast-check.ts"],
+    setupFiles: ["test/setup/fast-check.ts", "scripts/mutation/fence.ts"],
     isolate: false,
     testTimeout: 60_000,
     hookTimeout: 60_000,

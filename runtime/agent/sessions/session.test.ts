@@ -141,3 +141,10 @@ test("what a client leaves is bounded: 64 ends that it has not taken, 256 operat
   for (let n = 0; n < 257; n++) await client.send(`open-${n}`, { writeFile: { path: "f" } });
   expect([session.busy, client.of("open-256")]).toMatchObject([256, [{ reason: "QueueFull" }]]);
 });
+
+test("a session finds none of the commands of other Runs or attempts on its Pod", async () => {
+  await client.send("own", commandOf(endless));
+  for (const other of [{ runUid: "other" }, { attempt: 2 }])
+    await stage.executor.execute({ ...(stage.started[0] ?? expect.unreachable()), ...other, operation: "foreign.x" });
+  expect(await stage.connect(await stage.open()).say({ type: "list" })).toMatchObject({ operations: [{ id: "own" }] });
+});
