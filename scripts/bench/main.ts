@@ -9,7 +9,15 @@ import { sessions } from "./parts/sessions.ts";
 import { openSite, type Site } from "./site.ts";
 import { Table } from "./table.ts";
 
-const onCluster = { runs: taskRuns, backlog, workflows, sessions, idle, actions, logs };
+const onCluster = {
+  runs: taskRuns,
+  backlog,
+  workflows,
+  sessions,
+  actions,
+  logs,
+  idle: (site: Site, table: Table) => idle(site, table, options.idlePods),
+};
 const inProcess = {
   scheduler,
   demo,
@@ -23,6 +31,7 @@ interface Options {
   only?: ReadonlySet<string>;
   repeats: number;
   mebibytes: number;
+  idlePods: number;
   image: string;
   json?: string;
   compare?: string;
@@ -33,6 +42,7 @@ const options: Options = new Command("npm run bench --")
   .option("--only <parts>", `some of ${names.join(",")}`, namesOf(names))
   .option("--repeats <number>", "of each measure", wholeNumber(1), 3)
   .option("--mebibytes <number>", "size of the artifact in S3", wholeNumber(1), 1024)
+  .option("--idle-pods <number>", "size of the pool that does nothing; its budget is for 100", wholeNumber(1), 2)
   .option("--image <name>", "an image with bash", "localhost/kruntimes-bash:test")
   .option("--json <file>", "write the numbers there")
   .option("--compare <file>", "show those of an earlier --json beside them")

@@ -9,19 +9,26 @@ import { systemClock as clock, silentLogger as logger, systemRandom as random } 
 import { until } from "#test/integration/support/until.ts";
 import type { Site } from "./site.ts";
 
-/** A Runtime of two ready Pods with so many slots each. */
-export async function twoPods(
+/** A Runtime of ready Pods with so many slots each. */
+export async function poolOf(
   { client, namespace, image }: Site,
   name: string,
   slots: number,
+  replicas = 2,
 ): Promise<AsyncDisposable> {
   const metadata = { name, namespace };
   const containers = [{ name: "runtime", image, imagePullPolicy: "IfNotPresent" }];
   await client.of(runtimes).create({
     metadata,
-    spec: { replicas: 2, capacity: { resources: { runs: slots } }, template: { spec: { containers } } },
+    spec: { replicas, capacity: { resources: { runs: slots } }, template: { spec: { containers } } },
   });
-  await until(client, runtimes, metadata, ({ status }) => status?.readyReplicas === 2, 180_000);
+  await until(
+    client,
+    runtimes,
+    metadata,
+    ({ status }) => status?.readyReplicas === replicas,
+    180_000 + replicas * 5000,
+  );
   return {
     async [Symbol.asyncDispose]() {
       await client.of(runtimes).delete(metadata);

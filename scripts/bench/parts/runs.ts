@@ -7,7 +7,7 @@ import { parseTime } from "#api/time.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
 import { rate, repeat, timed } from "../load.ts";
 import { percentile } from "../percentiles.ts";
-import { follower, type Sighting, timesTo, twoPods } from "../pool.ts";
+import { follower, poolOf, type Sighting, timesTo } from "../pool.ts";
 import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
 
@@ -34,7 +34,7 @@ const replay =
   };
 
 export async function taskRuns(site: Site, table: Table, repeats: number): Promise<void> {
-  await using _ = await twoPods(site, "runs", 64);
+  await using _ = await poolOf(site, "runs", 64);
   using all = await follower(site, runs);
   const one = () => all.create(command("runs", "true"));
   const bare = replay(site, await one());
@@ -86,7 +86,7 @@ export async function taskRuns(site: Site, table: Table, repeats: number): Promi
 }
 
 export async function backlog(site: Site, table: Table, repeats: number): Promise<void> {
-  await using _ = await twoPods(site, "backlog", 8);
+  await using _ = await poolOf(site, "backlog", 8);
   using all = await follower(site, runs);
   const one = () => all.create(command("backlog", "sleep", "0.1"));
   const bare = replay(site, await one());
@@ -100,7 +100,7 @@ export async function backlog(site: Site, table: Table, repeats: number): Promis
 
 /** One job of one step writes its WorkflowRun, a workspace and a Run; the floor is as many bare writes. */
 export async function workflows(site: Site, table: Table, repeats: number): Promise<void> {
-  await using _ = await twoPods(site, "workflows", 64);
+  await using _ = await poolOf(site, "workflows", 64);
   using plain = await follower(site, runs);
   const bare = replay(site, await plain.create(command("workflows", "true")));
   plain[Symbol.dispose]();
@@ -124,14 +124,22 @@ export async function workflows(site: Site, table: Table, repeats: number): Prom
   }
 }
 
-/** With whatever the parts before have left. */
-export async function idle(site: Site, table: Table): Promise<void> {
-  await using _ = await twoPods(site, "idle", 8);
-  await setTimeout(10_000);
+/** Nothing runs, beside so many Pods and a hundred finished Runs for each. */
+export async function idle(site: Site, table: Table, pods: number): Promise<void> {
+  {
+    await using _ = await poolOf(site, "history", 64);
+    using all = await follower(site, runs);
+    await repeat(100 * pods, 25, () => all.create(command("history", "true")));
+  }
+  await using _ = await poolOf(site, "idle", 8, pods);
+  await setTimeout(30_000);
   const before = await site.writes();
   const used = countCpu(site.nameOf);
   const ms = await timed(() => setTimeout(20_000));
-  for (const [name, cpu] of [...used()].sort())
-    if (isOurs(name)) table.add(`idle with two Pods, % of a core, ${name}`, (100 * cpu) / ms, { budget: "1 %" });
-  table.add("idle with two Pods, writes in 20 s", (await site.writes()) - before, { budget: "0" });
+  const state = `idle with ${pods} Pods and ${100 * pods} finished Runs`;
+  for (const [name, cpu] of [...used()].sort().filter(([name]) => isOurs(name))) {
+    const [who, count] = /agent|executor/.test(name) ? [`each ${name}`, pods] : [name, 1];
+    table.add(`${state}, % of a core, ${who}`, (100 * cpu) / ms / count, { budget: "1 %" });
+  }
+  table.add(`${state}, writes in 20 s`, (await site.writes()) - before, { budget: "0" });
 }

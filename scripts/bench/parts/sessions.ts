@@ -11,12 +11,12 @@ import { until } from "#test/integration/support/until.ts";
 import { largestMemory } from "../cpu.ts";
 import { repeat, timed } from "../load.ts";
 import { percentile } from "../percentiles.ts";
-import { follower, type Sighting, timesTo, twoPods } from "../pool.ts";
+import { follower, poolOf, type Sighting, timesTo } from "../pool.ts";
 import type { Site } from "../site.ts";
 import type { Table } from "../table.ts";
 
 export async function sessions(site: Site, table: Table, repeats: number): Promise<void> {
-  await using _ = await twoPods(site, "sessions", 160);
+  await using _ = await poolOf(site, "sessions", 160);
   using all = await follower(site, runs);
   const open = () => all.create({ runtime: "sessions", mode: { session: {} } }, "Ready");
   const close = async (seen: Sighting<Run>[]) => {
