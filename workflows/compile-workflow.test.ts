@@ -208,3 +208,14 @@ test("an Action knows no jobs", () => {
     ],
   });
 });
+
+test("a job without steps is told so, and that its outputs name none", () => {
+  expect(
+    compileWorkflow({ jobs: { a: { "runs-on": "bash", outputs: { o: "${{ steps.x.outputs.v }}" } } } }),
+  ).toMatchObject({
+    errors: [
+      { path: "spec.jobs.a.steps" },
+      { path: "spec.jobs.a.outputs.o", advice: expect.stringContaining("Known here: none") },
+    ],
+  });
+});

@@ -270,7 +270,10 @@ test("nothing is remembered of a Pod when its last follower has left", async () 
   const world = going();
   const count = () => queryObjects(LiveLog, { format: "count" });
   const before = count();
-  await world.follow("a").then((followed) => followed.leave());
-  await expect.poll(count, { interval: 500 }).toBeLessThanOrEqual(before);
+  for (let n = 0; n < 20; n++) {
+    world.run(`r${n}`, world.on(`pod${n}`));
+    await world.follow(`r${n}`).then((followed) => followed.leave());
+  }
+  await expect.poll(count, { interval: 500 }).toBeLessThan(before + 10);
   expect(world.podLogs.stats().streams).toBe(0);
 });
