@@ -5,6 +5,8 @@ const common = {
   setupFiles: ["test/setup/fast-check.ts"],
   testTimeout: 120_000,
   hookTimeout: 180_000,
+  // The summary of `.ci/run` has the message of a failure, and not its diff.
+  chaiConfig: { truncateThreshold: 450 },
 };
 
 /**

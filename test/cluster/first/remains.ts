@@ -1,0 +1,20 @@
+import { platformNamespace, release } from "../platform.ts";
+import { attempt, helm, kubectl } from "../support.ts";
+
+const names = async (...what: string[]) => (await kubectl(["get", ...what, "-o", "name"])).split("\n").filter(Boolean);
+
+/**
+ * Removes what a run of the tests that was killed has left. The cluster keeps it, also over a restart of the machine: namespaces, the
+ * policies that are named after them, and a release that Helm would wait for, or from which a test has taken a right.
+ */
+export async function removeRemains(): Promise<void> {
+  const selector = `status.phase=Active,metadata.name!=${platformNamespace}`;
+  const namespaces = await names("namespaces", "-l", "kruntimes.io/test=true", "--field-selector", selector);
+  const policies = await names("validatingadmissionpolicybindings,validatingadmissionpolicies");
+  const remains = [...policies.filter((name) => /kruntimes-test-.+-[0-9a-f]{6}$/.test(name)), ...namespaces];
+  const { code, stdout } = await attempt("helm", ["status", release, "-n", platformNamespace, "-o", "json"]);
+  if (code === 0 && (remains.length > 0 || JSON.parse(stdout).info.status !== "deployed")) {
+    await helm(["uninstall", release, "-n", platformNamespace, "--wait"]);
+  }
+  if (remains.length > 0) await kubectl(["delete", ...remains, "--ignore-not-found", "--wait=false"]);
+}
