@@ -375,7 +375,7 @@ export class AttemptRunner {
       this.#log.keepSecret(variables.secrets);
       const { deps } = this.#context;
       const answer = await this.#serve(executeRequest(deps, this.#run, this.#place, { variables }));
-      if (answer.type === "FENCED") return this.#send(answer);
+      if (answer.type !== "STARTED") return this.#send(answer);
       this.observe(this.#run);
     }
     const end = await this.#host?.ended;

@@ -129,6 +129,8 @@ export class AgentWorld {
         capacity: { runs: 4 },
       },
       serviceEndpoint: this.serviceEndpoint,
+      // Simulated programs connect to nothing.
+      workers: new Promise(() => {}),
       logLimits: defaultLogLimits,
       artifactLimits: defaultArtifactLimits,
       sweepIntervalMs: 3_600_000,

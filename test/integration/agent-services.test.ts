@@ -1,0 +1,55 @@
+/** Sessions and functions come to an end, also under an agent that has not begun them. */
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { RunSpec } from "#api/kinds/run.ts";
+import { runs } from "#api/resources.ts";
+import { isTerminal } from "#api/runs.ts";
+import { AgentWorld } from "./support/agent-world.ts";
+
+let world: AgentWorld;
+beforeEach(() => {
+  world = new AgentWorld();
+});
+afterEach(() => {
+  world.crash();
+  world.api.close();
+});
+
+/** An agent starts, and finds a Run that the one before it has served. */
+async function inherit(spec: Partial<RunSpec>): Promise<void> {
+  await world.createRun("a", spec);
+  await world.assign("a");
+  world.clock.advance(60_000);
+  const now = world.clock.now();
+  await world.move("a", { type: "CLAIM", now });
+  await world.move("a", { type: "SERVE", endpoint: await world.serviceEndpoint, now });
+  world.start();
+  await world.until(() => world.agent?.ready === true);
+}
+
+async function end() {
+  await world.until(async () => isTerminal((await world.status("a")).phase), 60_000);
+  return world.status("a");
+}
+
+const session = { mode: { session: { idleTimeoutSeconds: 10 } } };
+
+test("a function whose handler cannot be loaded again fails and says why", async () => {
+  await inherit({ source: { inline: "x", inlinePath: "gone.py" }, mode: { function: { handler: "gone.handle" } } });
+  expect(await end()).toMatchObject({ reason: "StartFailed", message: expect.stringContaining("no file gone") });
+});
+
+test("a session whose Secret has gone meanwhile fails and names it", async () => {
+  await inherit({ ...session, env: [{ name: "A", valueFrom: { secretKeyRef: { name: "tokens", key: "a" } } }] });
+  expect(await end()).toMatchObject({ reason: "AttemptLost", message: expect.stringContaining("tokens") });
+});
+
+test("a session succeeds when it is drained", async () => {
+  await inherit(session);
+  await world.client.of(runs).patch({ name: "a", namespace: "default" }, { spec: { termination: { mode: "Drain" } } });
+  expect(await end()).toMatchObject({ phase: "Succeeded" });
+});
+
+test("a session expires when nothing is asked of it", async () => {
+  await inherit(session);
+  expect(await end()).toMatchObject({ phase: "Timeout", message: "nothing was asked of it for 10s" });
+});
