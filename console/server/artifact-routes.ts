@@ -5,6 +5,7 @@ import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#cli
 import { ArtifactNotReadableError, createArtifacts } from "#client/artifacts/artifacts.ts";
 import type { DownloadFiles, PartialFile } from "#client/artifacts/download.ts";
 import type { Clock, Random } from "#kube/ports.ts";
+import { drained } from "#kube/process/drained.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { CallerOf } from "./server.ts";
@@ -73,11 +74,7 @@ const notFound = (message: string) => new StatusError(failure(404, "NotFound", m
 function oneStream(body: PassThrough, onBegin: () => void): DownloadFiles {
   let held: Uint8Array | undefined;
   const send = async (bytes: Uint8Array | undefined) => {
-    if (bytes === undefined || body.write(bytes) || body.destroyed) return;
-    await new Promise<void>((resolve) => {
-      body.once("drain", resolve);
-      body.once("close", resolve);
-    });
+    if (bytes !== undefined && !body.write(bytes)) await drained(body);
   };
   const file: PartialFile = {
     size: async () => 0,

@@ -1,6 +1,8 @@
 /** Adapter: calls of functions over HTTP, on the port of the agent. */
+
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { ApiStatus } from "#api/meta.ts";
+import { drained } from "#kube/process/drained.ts";
 import { failure } from "#kube/transport.ts";
 import { CallFailedError, type CallFailure, type FunctionAnswer, type FunctionCall } from "./call.ts";
 
@@ -120,12 +122,6 @@ async function send(response: ServerResponse, given: FunctionAnswer, accept: str
 const data = Buffer.from("data: ");
 const newline = Buffer.from("\n");
 const blankLine = Buffer.from("\n\n");
-
-const drained = (response: ServerResponse) =>
-  new Promise<void>((resolve) => {
-    response.once("drain", resolve);
-    response.once("close", resolve);
-  });
 
 function statusOf(error: unknown): ApiStatus {
   if (!(error instanceof CallFailedError)) return failure(500, "InternalError", "the call failed inside the agent");

@@ -1,0 +1,72 @@
+import { once } from "node:events";
+import { createServer, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import { CallFailedError, type FunctionAnswer } from "./call.ts";
+import { answerCall, maxCallBytes } from "./call-route.ts";
+
+async function ask(answer: (response: ServerResponse) => FunctionAnswer, init: RequestInit = {}): Promise<Response> {
+  const server = createServer((request, response) => {
+    answerCall(request, response, () => ({ call: async () => answer(response) }));
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, "listening");
+  return fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/runs/u/call`, { method: "POST", ...init });
+}
+
+test.each([
+  [new CallFailedError("TooManyCalls", "full"), 429, "TooManyCalls", "full", "1"],
+  [new CallFailedError("CallTimeout", "slow"), 504, "CallTimeout", "slow", null],
+  [new Error("a path of the agent"), 500, "InternalError", "the call failed inside the agent", null],
+])("%s before the answer is a Status that is marked as the platform's", async (error, code, reason, message, retry) => {
+  const response = await ask(() => {
+    throw error;
+  });
+  const { status, headers } = response;
+  expect([status, headers.get("kruntimes-failure"), headers.get("retry-after")]).toEqual([code, reason, retry]);
+  expect(await response.json()).toMatchObject({ code, reason, message });
+});
+
+test("a failure within a stream breaks it off", async () => {
+  const begun = Promise.withResolvers<void>();
+  async function* chunks() {
+    yield Buffer.from("1");
+    await begun.promise;
+    throw new CallFailedError("WorkerLost", "killed");
+  }
+  const response = await ask(() => ({ contentType: "text/plain", chunks: chunks() }));
+  begun.resolve();
+  await expect(response.text()).rejects.toThrow("terminated");
+});
+
+test.each([
+  ["application/json", "*/*", "application/x-ndjson", "1\n2\n"],
+  ["application/json", "text/event-stream", "text/event-stream", "data: 1\n\ndata: 2\n\n"],
+  ["text/plain", "text/event-stream", "text/plain", "12"],
+])("pieces of %s for who accepts %s are %s", async (contentType, accept, type, text) => {
+  async function* chunks() {
+    yield* [Buffer.from("1"), Buffer.from("2")];
+  }
+  const response = await ask(() => ({ contentType, chunks: chunks() }), { headers: { accept } });
+  expect([response.headers.get("content-type"), await response.text()]).toEqual([type, text]);
+});
+
+test("a stream that waits for its reader again and again keeps nothing of each wait", async () => {
+  const listeners = new Set<number>();
+  async function* chunks(response: ServerResponse) {
+    for (let n = 0; n < 8; n++) {
+      yield Buffer.alloc(maxCallBytes);
+      listeners.add(response.listenerCount("close") + response.listenerCount("drain"));
+    }
+  }
+  const response = await ask((raw) => ({ contentType: "text/plain", chunks: chunks(raw) }));
+  expect((await response.bytes()).length).toBe(8 * maxCallBytes);
+  expect(listeners.size).toBe(1);
+});
+
+test.each([
+  [maxCallBytes, 200],
+  [maxCallBytes + 1, 413],
+])("a body of %i bytes is answered with %i", async (bytes, code) => {
+  expect((await ask(() => ({ contentType: "text/plain" }), { body: Buffer.alloc(bytes) })).status).toBe(code);
+});
