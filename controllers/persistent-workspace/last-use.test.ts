@@ -19,3 +19,12 @@ test("the latest end counts, whatever the order in which they become known", () 
   expect(uses.of("ns/ws", bound)).toBe(2000);
   expect(uses.of("ns/ws", { ...bound, boundTime: timestamp(2001) })).toBeUndefined();
 });
+
+test("nothing is kept of workspaces that are gone", () => {
+  const uses = new LastUse();
+  const names = ["ns/deleted", "ns/unlisted", "ns/there"];
+  for (const name of names) uses.note(name, 1000);
+  uses.forget("ns/deleted");
+  uses.retain((name) => name !== "ns/unlisted");
+  expect(names.map((name) => uses.of(name, bound))).toEqual([undefined, undefined, 1000]);
+});

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Decision, decide } from "./decide.ts";
+import { type Decision, decide, lacksOnlyRoom } from "./decide.ts";
 import { defaultPlugins } from "./plugins.ts";
 import { makeView, makeWorkload, makeWorkspace, prefers, type RunOptions, requires } from "./testing/builders.ts";
 import { SmallWorld } from "./testing/small-world.ts";
@@ -169,4 +169,14 @@ const waits: Record<string, Waits> = {
 
 test.each(Object.entries(waits))("waits: %s", (_, { world, run, reason, message, topics, hopeless = false }) => {
   expect(ask(world, run)).toMatchObject({ kind: "wait", reason, message, topics, hopeless });
+});
+
+test("a full Pod is worth keeping free only while its Runtime stays", () => {
+  const world = busy(["p"]);
+  const isWorthIt = () => lacksOnlyRoom(makeWorkload("a"), world.pod("p"), world, defaultPlugins);
+  expect(isWorthIt()).toBe(true);
+  world.bash &&= { ...world.bash, deleting: true };
+  expect(isWorthIt()).toBe(false);
+  world.bash = undefined;
+  expect(isWorthIt()).toBe(false);
 });

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
-import { persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { actions, persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
 import { controllerReference } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
@@ -160,4 +160,23 @@ test("64 jobs that end one after the other within a second cost few writes of th
   await plane.elapse(1000);
   expect((await plane.find(workflowRuns, "wide"))?.status).toMatchObject({ phase: "Succeeded", progress: "64/64" });
   expect(plane.api.counters.writes("workflowruns.kruntimes.io")).toBeLessThan(20);
+});
+
+test("a step says which limit it has passed, and one that is skipped which condition did not hold", async () => {
+  await createRuntime();
+  await plane.create(actions, { metadata: { name: "slow", namespace }, spec: { steps: steps("inner") } });
+  const own = [
+    { name: "never", if: "${{ 1 == 2 }}", run: "true" },
+    { name: "slow", uses: "slow", timeout: "5s" },
+  ];
+  const metadata = { name: "ci", namespace };
+  await plane.create(workflowRuns, { metadata, spec: { jobs: { a: { "runs-on": "bash", steps: own } } } });
+  await start();
+  await plane.settle();
+  await plane.clock.elapse(6000);
+  await plane.settle();
+  expect((await plane.client.of(workflowRuns).get(metadata)).status?.jobs?.a?.steps).toMatchObject([
+    { message: "its if does not hold: 1 == 2" },
+    { message: "the step took longer than 5s" },
+  ]);
 });

@@ -520,3 +520,33 @@ test("a workspace goes only after what its Runs left in the background, and with
   await workspaces.delete((await world.createWorkspace("other")).metadata);
   await world.until(isGone);
 });
+
+test("an agent reads nothing from the API server for a Run, and writes twice", async () => {
+  await start().until(() => world.agent?.ready === true);
+  const asked: string[] = [];
+  world.watcher = (point, when) => when === "before" && point.startsWith("api.") && asked.push(point);
+  await world.createRun("a");
+  await world.assign("a");
+  await world.untilOver("a");
+  expect(asked).toEqual(["api.request PUT", "api.request PUT"]);
+});
+
+test("a claim that comes too late does not take that of another Pod for its own", async () => {
+  await start().until(() => world.agent?.ready === true);
+  const slow = Promise.withResolvers<void>();
+  const asked: string[] = [];
+  world.hold = (point) => {
+    asked.push(point);
+    return point === "api.request PUT" ? slow.promise : undefined;
+  };
+  await world.createRun("a");
+  await world.assign("a");
+  await world.until(() => asked.includes("api.request PUT"));
+  const now = world.clock.now();
+  await world.move("a", { type: "TAKE_BACK", now });
+  await world.move("a", { type: "ASSIGN", pod: "other", podUID: "other", now });
+  await world.move("a", { type: "CLAIM", now });
+  slow.resolve();
+  await world.until(() => asked.includes("api.request GET"));
+  expect([asked.includes("executor.execute"), world.agent?.activeRuns]).toEqual([false, 0]);
+});

@@ -87,3 +87,24 @@ test("files in memory that went with a restart of the node are lost, also for a 
   await world.assign("reader");
   expect(await world.untilOver("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
+
+test("a Run on an earlier Pod of the same name has not used the workspace of this one", async () => {
+  const now = world.clock.now();
+  await world.move("writer", { type: "ASSIGN", pod: world.identity.name, podUID: "earlier", now });
+  await world.move("writer", { type: "CLAIM", now });
+  await world.move("writer", { type: "CANCEL", message: "not needed", now });
+  await note({ lastUsedTime: timestamp(now) });
+  await world.assign("reader");
+  expect(await world.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
+});
+
+test("a removal that fails is tried again", async () => {
+  await world.assign("writer");
+  await world.untilOver("writer");
+  let failures = 0;
+  world.hold = (point) => (point === "files.remove" && failures++ < 2 ? Promise.reject(new Error("EIO")) : undefined);
+  const workspaces = world.client.of(persistentWorkspaces);
+  await workspaces.delete({ name: "ws", namespace });
+  await world.until(async () => (await workspaces.list({ namespace })).items.length === 0);
+  expect([failures > 2, await isKept()]).toEqual([true, false]);
+});

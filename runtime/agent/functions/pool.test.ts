@@ -184,3 +184,16 @@ test("a pool that refuses finishes what it has; closed, it sends everybody away"
   expect(await second).toBe("WorkerLost");
   expect(one.busy).toBe(0);
 });
+
+test("a worker that is ready only after the pool was closed is ended", async () => {
+  const loading = Promise.withResolvers<void>();
+  const made = await pool({}, (worker) => {
+    if (worker.name === 1) worker.ready = () => loading.promise;
+  });
+  const calls = ["a", "b"].map((id) => reasonOf(made.pool.call(call(id))));
+  await made.clock.elapse(0);
+  made.pool.close("deleted");
+  loading.resolve();
+  await Promise.all([...calls, made.clock.elapse(0)]);
+  expect(made.workers.map(({ ended }) => ended)).toEqual([true, true]);
+});

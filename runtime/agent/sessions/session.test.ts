@@ -148,3 +148,10 @@ test("a session finds none of the commands of other Runs or attempts on its Pod"
     await stage.executor.execute({ ...(stage.started[0] ?? expect.unreachable()), ...other, operation: "foreign.x" });
   expect(await stage.connect(await stage.open()).say({ type: "list" })).toMatchObject({ operations: [{ id: "own" }] });
 });
+
+test.each([{ runUid: "other" }, { attempt: 2 }])("a session does not take over the commands of %j", async (other) => {
+  await client.send("a", commandOf(endless));
+  const own = stage.started[0] ?? expect.unreachable();
+  await stage.executor.execute({ ...own, ...other, operation: `foreign-${own.operation}` });
+  expect(await stage.connect(await stage.open()).say({ type: "list" })).toMatchObject({ operations: [{ id: "a" }] });
+});
