@@ -1,5 +1,6 @@
-import { type AnyStateMachine, type EmittedFrom, type EventFromLogic, type SnapshotFrom, transition } from "xstate";
+import type { AnyStateMachine, EmittedFrom, EventFromLogic, SnapshotFrom } from "xstate";
 import { finish, type Work } from "#api/work.ts";
+import { scopeOf } from "./scope.ts";
 
 /** A machine after one or more events, and what is to be done once its status is stored. */
 export interface Settled<M extends AnyStateMachine> {
@@ -35,16 +36,13 @@ export function step<M extends AnyStateMachine>(
   snapshot: SnapshotFrom<M>,
   event: EventFromLogic<M>,
 ): Settled<M> {
-  // XState's type of the returned actions leaves emitted ones out.
-  const [next, actions]: readonly [SnapshotFrom<M>, readonly { type: string; params?: unknown }[]] = transition(
-    machine,
-    snapshot,
-    event,
-  );
   const effects: EmittedFrom<M>[] = [];
-  for (const action of actions) {
-    if (action.type === "xstate.emit") effects.push((action.params as { event: EmittedFrom<M> }).event);
-  }
+  const next = machine.transition(snapshot, event, {
+    ...scopeOf(machine),
+    actionExecutor({ type, params }) {
+      if (type === "xstate.emit") effects.push((params as { event: EmittedFrom<M> }).event);
+    },
+  }) as SnapshotFrom<M>;
   return { snapshot: next, effects, changed: next !== snapshot };
 }
 
