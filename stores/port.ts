@@ -5,7 +5,8 @@ export interface ArtifactStore {
   readonly driver: ArtifactRef["driver"];
   /**
    * Stores the bytes under the Run and the name; an artifact of that name is replaced at once or not at all. More than
-   * `maxBytes` is an {@link ArtifactInvalidError}. An error of the source passes through unchanged.
+   * `maxBytes` is an {@link ArtifactInvalidError}. An error of the source passes through unchanged. The source must not
+   * change a chunk that it has given.
    */
   put(target: ArtifactTarget, bytes: AsyncIterable<Uint8Array>, options: PutOptions): Promise<StoredArtifact>;
   /** Opens what a reference points to, after the reference was found to be of this store, cluster and namespace. */

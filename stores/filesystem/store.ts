@@ -17,6 +17,7 @@ import {
   type StoredRun,
   type StoreOwner,
 } from "#stores/port.ts";
+import { writeDurably } from "./write-durably.ts";
 
 export interface FilesystemStoreOptions {
   /** The volume of the store; its root is the root of the store. */
@@ -95,8 +96,7 @@ class FilesystemStore implements Store {
   async #write(temporary: string, bytes: AsyncIterable<Uint8Array>): Promise<void> {
     const writer = await blameStore(() => this.#files.createFile(temporary, 0o640));
     try {
-      for await (const chunk of bytes) await blameStore(() => writer.write(chunk));
-      await blameStore(() => writer.sync());
+      await writeDurably(writer, bytes);
     } finally {
       await blameStore(() => writer.close());
     }

@@ -1,0 +1,47 @@
+import { setImmediate as turn } from "node:timers/promises";
+import { expect, test } from "vitest";
+import { FilesError } from "#files/port.ts";
+import { StoreUnavailableError } from "#stores/port.ts";
+import { syncEveryBytes, writeDurably } from "./write-durably.ts";
+
+/** A sync makes durable what was written when it began. The call with the number `failing` fails, and those after it do not. */
+function disk(failing?: number) {
+  const state = { calls: 0, underWay: 0, written: 0, durable: 0 };
+  async function call(effect: () => unknown) {
+    const number = ++state.calls;
+    state.underWay++;
+    await turn();
+    state.underWay--;
+    if (number === failing) throw new FilesError("Failed", "/file", "EIO");
+    effect();
+  }
+  return {
+    state,
+    write: () => call(() => state.written++),
+    sync: (durable = state.written) => call(() => Object.assign(state, { durable })),
+  };
+}
+
+const chunk = Buffer.alloc(syncEveryBytes / 2);
+async function* five(end?: Error) {
+  for (let n = 0; n < 5; n++) yield chunk;
+  if (end) throw end;
+}
+
+test("all is durable at the end, by a sync for every so many bytes", async () => {
+  const writer = disk();
+  await writeDurably(writer, five());
+  expect(writer.state).toEqual({ calls: 8, underWay: 0, written: 5, durable: 5 });
+});
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8])("a failure of call %i is not lost", async (failing) => {
+  const writer = disk(failing);
+  await expect(writeDurably(writer, five())).rejects.toThrow(StoreUnavailableError);
+  expect(writer.state.underWay).toBe(0);
+});
+
+test("an error of the source comes unchanged, when nothing is written any more", async () => {
+  const [writer, error] = [disk(), new Error("cut")];
+  await expect(writeDurably(writer, five(error))).rejects.toBe(error);
+  expect(writer.state.underWay).toBe(0);
+});
