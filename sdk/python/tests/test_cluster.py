@@ -107,3 +107,10 @@ def test_items_come_one_by_one_in_asynchronous_code() -> None:
             return [item async for item in cluster.stream("count", 3)]
 
     assert asyncio.run(items()) == [{"n": 0}, {"n": 1}, {"n": 2}]
+
+
+@pytest.mark.parametrize("follow", [True, False])
+def test_a_log_is_whole_whatever_its_lines_have(cluster: Cluster, follow: bool) -> None:
+    task = cluster.run("bash", r"printf 'a\342\200\250b\302\205c\ncaf\351\n'; seq 1200")
+    lines = [line.message for line in cluster.logs(task.name, follow=follow)]
+    assert lines == ["a\u2028b\x85c", "caf\ufffd", *map(str, range(1, 1201))]

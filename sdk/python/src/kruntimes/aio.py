@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import os
 import uuid
+from asyncio import sleep
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
 from types import TracebackType
@@ -21,6 +23,8 @@ NO_LOGS = (
     "logs come from the API server of the cluster, not from its gateway: "
     "connect with a kubeconfig (pip install kruntimes[kubeconfig]), or run `krt logs`"
 )
+LOG_PAUSES = (0.1, 0.5, 2, *[5] * 24)
+"""Seconds before each try to open a log again: two minutes in all, as for `krt logs`."""
 TIMEOUT = httpx.Timeout(10, read=None)
 """How long an answer may take is the business of the task or function."""
 
@@ -104,20 +108,39 @@ class AsyncCluster:
             return requests.answer_of(answer)
 
     async def stream(self, function: str, value: Any = None, *, content_type: str | None = None) -> AsyncIterator[Any]:
-        """Calls a function that yields, and gives each item when it comes. Whoever stops reading ends the function."""
+        """Calls a function that yields, and gives each item when it comes; bytes and text come in pieces of any size.
+
+        Whoever stops reading ends the function.
+        """
         async with self._send(requests.call(self.namespace, function, value, content_type)) as answer:
-            async for line in answer.aiter_lines():
-                yield requests.item_of(line)
+            async for item in items_of(answer):
+                yield item
 
     async def logs(self, name: str, *, follow: bool = True) -> AsyncIterator[LogLine]:
-        """What a task or function prints, from its beginning to its end. Needs a kubeconfig."""
+        """What a task or function prints from its beginning: to its end, or without `follow` up to now. Needs a kubeconfig.
+
+        A log that has begun goes on where it was after a broken connection. Bytes that are no UTF-8 become U+FFFD.
+        """
         if self._api is None or self._place.api is None:
             raise NotConfiguredError(NO_LOGS)
-        async with self._send(requests.logs(self.namespace, name, follow), self._api, self._place.api) as answer:
-            async for item in items_of(answer, follow):
-                line = requests.log_line(item)
-                if line is not None:
-                    yield line
+        cursor, failures, has_begun = "start", 0, False
+        while True:
+            request = requests.logs(self.namespace, name, follow, cursor)
+            try:
+                async with self._send(request, self._api, self._place.api) as answer:
+                    has_begun, is_whole = True, True
+                    async for page in pages_of(answer, follow):
+                        for line in filter(None, map(requests.log_line, page["items"])):
+                            yield line
+                        cursor, failures = page.get("cursor") or cursor, 0
+                        is_whole = follow or not page["items"]
+                if is_whole:
+                    return
+            except KruntimesError as error:
+                if not has_begun or failures == len(LOG_PAUSES) or not requests.may_heal(error):
+                    raise
+                await sleep(LOG_PAUSES[failures])
+                failures += 1
 
     async def download(self, task: str, artifact: str, path: str | os.PathLike[str]) -> None:
         """Downloads an artifact. The file is there whole, with the right digest, or not at all."""
@@ -172,15 +195,38 @@ class AsyncCluster:
             raise UnreachableError(f"{at.url} does not answer: {error}") from error
 
 
-async def items_of(answer: httpx.Response, follow: bool) -> AsyncIterator[Any]:
-    """Records one by one, or all of a snapshot."""
+async def lines_of(answer: httpx.Response) -> AsyncIterator[Any]:
+    """The JSON value of each line."""
+    rest = b""
+    async for chunk in answer.aiter_bytes():
+        items, rest = requests.whole_items(rest + chunk)
+        for item in items:
+            yield item
+    if rest:
+        yield json.loads(rest)
+
+
+async def items_of(answer: httpx.Response) -> AsyncIterator[Any]:
+    """What a handler yields; a value that it returns is the only item."""
+    kind = requests.media_type(answer)
+    if kind == "application/json":
+        if await answer.aread():
+            yield answer.json()
+    elif kind == "application/x-ndjson":
+        async for item in lines_of(answer):
+            yield item
+    else:
+        async for piece in answer.aiter_text() if kind.startswith("text/") else answer.aiter_bytes():
+            yield piece
+
+
+async def pages_of(answer: httpx.Response, follow: bool) -> AsyncIterator[Any]:
+    """Records with the cursor behind them: one by one, or all of a snapshot."""
     if follow:
-        async for line in answer.aiter_lines():
-            yield requests.item_of(line)
-        return
-    await answer.aread()
-    for item in answer.json()["items"]:
-        yield item
+        async for item in lines_of(answer):
+            yield {"items": [item], "cursor": item.get("cursor")}
+    else:
+        yield json.loads(await answer.aread())
 
 
 def check(artifact: str, digest: str, answer: httpx.Response) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from base64 import b64decode
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -10,7 +11,7 @@ from urllib.parse import quote
 
 import httpx
 
-from .errors import error_of
+from .errors import StatusError, UnreachableError, error_of
 from .models import LogLine
 
 WAIT = "30s"
@@ -88,14 +89,21 @@ def call(namespace: str, function: str, value: Any, content_type: str | None) ->
     return Request("POST", path, headers={"content-type": kind}, content=content)
 
 
-def logs(namespace: str, name: str, follow: bool) -> Request:
+def logs(namespace: str, name: str, follow: bool, cursor: str) -> Request:
     path = f"/apis/logs.kruntimes.io/v1alpha1/namespaces/{quote(namespace, safe='')}/runs/{quote(name, safe='')}/log"
-    return Request("GET", path, {"follow": "true", "cursor": "start"} if follow else {"tailLines": "500"})
+    return Request("GET", path, {"follow": "true", "cursor": cursor} if follow else {"cursor": cursor})
 
 
 def failed(answer: httpx.Response) -> bool:
-    """Whether the platform answered in place of a function, whose own status may be any."""
-    return "kruntimes-failure" in answer.headers or (answer.status_code >= 400 and "/functions/" not in answer.url.path)
+    """Whether the platform or a proxy refuses. A function, whose answer has the name of its call, may give any status."""
+    return "kruntimes-failure" in answer.headers or not (answer.is_success or "kruntimes-call-id" in answer.headers)
+
+
+def may_heal(error: Exception) -> bool:
+    """Whether the same request may have an answer later."""
+    if isinstance(error, StatusError):
+        return error.code == 429 or error.code >= 500
+    return isinstance(error, UnreachableError)
 
 
 def failure(answer: httpx.Response) -> Exception:
@@ -109,23 +117,34 @@ def failure(answer: httpx.Response) -> Exception:
 
 def answer_of(answer: httpx.Response) -> Any:
     """JSON as a value, text as text, everything else as bytes; what a handler yielded as a list."""
-    kind = answer.headers.get("content-type", "").split(";")[0]
+    kind = media_type(answer)
     if kind == "application/json":
-        return answer.json()
+        return answer.json() if answer.content else None
     if kind == "application/x-ndjson":
-        return [json.loads(line) for line in answer.text.splitlines()]
+        return whole_items(answer.content + b"\n")[0]
     return answer.text if kind.startswith("text/") else answer.content
 
 
-def item_of(line: str) -> Any:
-    return json.loads(line)
+def media_type(answer: httpx.Response) -> str:
+    return str(answer.headers.get("content-type", "")).split(";")[0].strip().lower()
+
+
+def whole_items(data: bytes) -> tuple[list[Any], bytes]:
+    """The values of complete lines, and the rest. `splitlines()` would also cut at U+2028 and others within a value."""
+    *lines, rest = data.split(b"\n")
+    return [json.loads(line) for line in lines if line], rest
 
 
 def log_line(value: Mapping[str, Any]) -> LogLine | None:
-    """None for a record that says nothing."""
-    if "message" not in value or value.get("encoding") == "base64":
+    """None for a record that says nothing. Raises `StatusError` for one that ends a stream before its time."""
+    if "status" in value:
+        raise error_of(value["status"]["code"], value["status"], None)
+    if "message" not in value:
         return None
-    return LogLine(value.get("stream", "system"), value["message"], value.get("time"))
+    message = value["message"]
+    if value.get("encoding") == "base64":
+        message = b64decode(message).decode(errors="replace")
+    return LogLine(value.get("stream", "system"), message, value.get("time"))
 
 
 def _tasks(namespace: str) -> str:

@@ -1,0 +1,86 @@
+"""Answers that a healthy cluster does not give: of proxies, and of servers that restart."""
+
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from threading import Thread
+
+import pytest
+
+from kruntimes import Cluster, StatusError
+from kruntimes.places import Place, Server
+
+Answer = tuple[int, dict[str, str], str]
+
+
+@contextmanager
+def serving(*answers: Answer) -> Iterator[tuple[Cluster, list[str]]]:
+    asked: list[str] = []
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            code, headers, body = answers[len(asked)]
+            asked.append(self.path)
+            self.send_response(code)
+            for header in headers.items():
+                self.send_header(*header)
+            self.end_headers()
+            self.wfile.write(body.encode())
+
+        do_POST = do_GET
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as http:
+        Thread(target=http.serve_forever, args=[0.01]).start()
+        server = Server(url=f"http://127.0.0.1:{http.server_port}", verify=True, headers=dict)
+        try:
+            with Cluster(Place(gateway=server, api=server, namespace="functions")) as cluster:
+                yield cluster, asked
+        finally:
+            http.shutdown()
+
+
+@pytest.mark.parametrize(
+    ("kind", "body", "value", "items"),
+    [
+        ("application/x-ndjson", '"a\u2028b"\n\n2', ["a\u2028b", 2], ["a\u2028b", 2]),
+        ("Application/JSON ; charset=utf-8", "[\n1\n]", [1], [[1]]),
+        ("application/json", "", None, []),
+        ("text/plain", "a", "a", ["a"]),
+        ("application/octet-stream", "a", b"a", [b"a"]),
+    ],
+)
+def test_an_answer_as_a_value_and_as_items(kind: str, body: str, value: object, items: list[object]) -> None:
+    answer = (200, {"content-type": kind, "kruntimes-call-id": "1"}, body)
+    with serving(answer, answer) as (cluster, _):
+        assert (cluster.call("f"), list(cluster.stream("f"))) == (value, items)
+
+
+@pytest.mark.parametrize("code", [302, 502])
+def test_the_page_of_a_proxy_is_no_answer(code: int) -> None:
+    page = (code, {"content-type": "text/html"}, "<html>")
+    with serving(page, page) as (cluster, _):
+        for ask in (cluster.call, cluster.task):
+            with pytest.raises(StatusError, match=str(code)):
+                ask("a")
+
+
+def record(name: str) -> str:
+    return json.dumps({"stream": "stdout", "message": name, "cursor": name}) + "\n"
+
+
+def sent_away(code: int) -> str:
+    return json.dumps({"stream": "system", "message": "away", "status": {"code": code, "message": "away"}}) + "\n"
+
+
+def test_a_log_goes_on_where_it_was_sent_away_or_broke() -> None:
+    broken = (200, {"content-length": "9999"}, record("b") + '{"str')
+    with serving((200, {}, record("a") + sent_away(429)), (503, {}, ""), broken, (200, {}, record("c"))) as (cluster, asked):
+        assert [line.message for line in cluster.logs("a")] == ["a", "b", "c"]
+    assert [path.split("cursor=")[1] for path in asked] == ["start", "a", "a", "b"]
+
+
+@pytest.mark.parametrize("answer", [(200, {}, record("a") + sent_away(403)), (503, {}, "")])
+def test_a_log_that_is_refused_or_never_answered_is_an_error(answer: Answer) -> None:
+    with serving(answer) as (cluster, _), pytest.raises(StatusError):
+        list(cluster.logs("a"))
