@@ -2,6 +2,7 @@ import type { OperationInfo, SessionFile, SessionOperation, SessionResult } from
 import type { Random } from "#kube/ports.ts";
 import { OperationFailedError } from "./errors.ts";
 import type { SessionLine } from "./line.ts";
+import { bytesOf } from "./remote-input.ts";
 import type { OutputPiece, RemoteOperation } from "./remote-operation.ts";
 import type { CommandOptions, Content, Sandbox, SessionCommand, SpawnOptions } from "./sandbox.ts";
 
@@ -22,8 +23,9 @@ export class ConnectedSession implements Sandbox {
   }
 
   async exec(command: string | readonly string[], { input, ...options }: CommandOptions = {}) {
-    const running = this.spawn(command, { ...options, input: input !== undefined });
-    if (input !== undefined) feed(running, input).catch(() => running.cancel());
+    const operation = this.#beginCommand(command, { ...options, input: input !== undefined });
+    if (input !== undefined) this.#feed(operation, input);
+    const running = this.#command(operation);
     const pieces: Record<OutputPiece["stream"], Buffer[]> = { stdout: [], stderr: [] };
     let size = 0;
     for await (const { stream, data } of running.output) {
@@ -39,6 +41,10 @@ export class ConnectedSession implements Sandbox {
   }
 
   spawn(command: string | readonly string[], options: SpawnOptions = {}): SessionCommand {
+    return this.#command(this.#beginCommand(command, options));
+  }
+
+  #beginCommand(command: string | readonly string[], options: SpawnOptions): RemoteOperation {
     const { directory, env, timeoutMs, signal, input, terminal, id } = options;
     signal?.throwIfAborted();
     const content = {
@@ -49,7 +55,7 @@ export class ConnectedSession implements Sandbox {
       ...(input && { input }),
       ...(terminal !== undefined && { terminal }),
     };
-    return this.#command(this.#begin({ command: content }, signal, id));
+    return this.#begin({ command: content }, signal, id);
   }
 
   attach(id: string): SessionCommand {
@@ -125,10 +131,7 @@ export class ConnectedSession implements Sandbox {
 
   #begin(content: SessionOperation, signal?: AbortSignal, id = this.#random.uuid()): RemoteOperation {
     const operation = this.#line.begin(id, content);
-    const abort = () => {
-      this.#line.cancel(id);
-      operation.fail(signal?.reason);
-    };
+    const abort = () => operation.abandon(signal?.reason);
     signal?.addEventListener("abort", abort, { once: true });
     const forget = () => signal?.removeEventListener("abort", abort);
     operation.result.then(forget, forget);
@@ -140,17 +143,13 @@ export class ConnectedSession implements Sandbox {
   }
 
   async #upload(content: SessionOperation, source: Content): Promise<void> {
-    const { input, result, id } = this.#begin(content);
-    try {
-      await Promise.race([
-        result,
-        feed({ write: (data) => input.write(bytesOf(data)), end: () => input.end() }, source),
-      ]);
-    } catch (error) {
-      this.#line.cancel(id);
-      throw error;
-    }
-    await result;
+    const operation = this.#begin(content);
+    this.#feed(operation, source);
+    await operation.result;
+  }
+
+  #feed(operation: RemoteOperation, source: Content): void {
+    operation.input.feed(source).catch((error: unknown) => operation.abandon(error));
   }
 
   #command(operation: RemoteOperation): SessionCommand {
@@ -170,12 +169,4 @@ export class ConnectedSession implements Sandbox {
       cancel: () => this.#line.cancel(id),
     };
   }
-}
-
-const bytesOf = (data: string | Uint8Array) => (typeof data === "string" ? Buffer.from(data) : data);
-
-async function feed(to: Pick<SessionCommand, "write" | "end">, source: Content): Promise<void> {
-  if (typeof source === "string" || source instanceof Uint8Array) await to.write(source);
-  else for await (const piece of source) await to.write(piece);
-  await to.end();
 }

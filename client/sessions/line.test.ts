@@ -1,9 +1,13 @@
 import { PassThrough } from "node:stream";
 import { beforeEach, expect, test } from "vitest";
+import { sleep } from "#kube/ports.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { failure, type MessageSocket, StatusError, TransportError } from "#kube/transport.ts";
 import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
+import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
+import { ConnectedSession } from "./connected.ts";
 import { SessionLine } from "./line.ts";
+import type { Content } from "./sandbox.ts";
 
 let stage: SessionStage;
 let line: SessionLine;
@@ -111,4 +115,102 @@ test("what is cancelled or asked while the line is broken is so when it is back"
   line.cancel("a");
   expect(await after(1000, line.list())).toMatchObject([{ id: "a" }]);
   expect(await after(0, result)).toContain("cancelled");
+});
+
+const sandbox = () => new ConnectedSession(line, seededRandom(2), async () => {});
+const shell = (program: SimulatedProgram) => JSON.stringify(program);
+
+test("writes that nobody has waited for arrive in their order, and before the end", async () => {
+  const { input, result } = line.begin("w", { writeFile: { path: "f" } });
+  await after(
+    1000,
+    Promise.all([input.write(Buffer.alloc(600_000, "a")), input.write(Buffer.from("b")), input.end(), result]),
+  );
+  const written = Buffer.from(await stage.files.readFile("/w/f", 1e6));
+  expect([written.length, written.indexOf("b")]).toEqual([600_001, 600_000]);
+});
+
+test("no write waits for a command that is over", async () => {
+  line.begin("first", endless);
+  const waiting = sandbox().spawn(shell({ durationMs: 1 }), { input: true });
+  const writes = Promise.all([waiting.write("a"), waiting.write("b"), waiting.end()]);
+  waiting.cancel();
+  expect(await after(1000, writes)).toEqual([undefined, undefined, undefined]);
+});
+
+test.each([
+  ["a command", (input: Content) => sandbox().exec(shell({ durationMs: 10 }), { input })],
+  ["an upload that is refused", (input: Content) => sandbox().writeFile("../outside", input)],
+])("input without an end is read no more after %s", async (_, use) => {
+  let isClosed = false;
+  async function* lines() {
+    try {
+      for (;;) yield await sleep(stage.clock, 5).then(() => Buffer.from("y\n"));
+    } finally {
+      isClosed = true;
+    }
+  }
+  await after(1000, use(lines()));
+  expect(isClosed).toBe(true);
+});
+
+test.each([
+  ["a command", (input: Content) => sandbox().exec(shell({ durationMs: 1e9 }), { input })],
+  ["an upload", (input: Content) => sandbox().writeFile("f", input)],
+])("input that cannot be read ends %s with its own error", async (_, use) => {
+  async function* broken() {
+    yield Buffer.from("a");
+    throw new Error("EIO");
+  }
+  expect(await after(1000, use(broken()))).toBe("EIO");
+  expect([await line.list(), await stage.files.stat("/w/f")]).toEqual([[], undefined]);
+});
+
+test("a command gets its options and gives its output by stream; a signal or its time limit ends it", async () => {
+  const printing = shell({ durationMs: 5, exitCode: 2, output: [{ data: "a" }, { stream: "stderr", data: "b" }] });
+  const ended = await after(100, sandbox().exec(["run", printing], { directory: "d", env: { A: "1" } }));
+  expect(ended).toEqual({ exitCode: 2, stdout: "a", stderr: "b" });
+  expect(stage.started).toMatchObject([{ args: ["run", printing], workingDir: "/w/d", env: { A: "1" } }]);
+  const leaving = new AbortController();
+  const long = shell({ durationMs: 1e9 });
+  const { result } = sandbox().spawn(long, { id: "left", signal: leaving.signal });
+  leaving.abort(new Error("enough"));
+  expect(await after(100, result)).toBe("enough");
+  expect(await after(100, sandbox().spawn(long, { id: "late", timeoutMs: 50 }).result)).toContain(
+    "longer than its timeout",
+  );
+});
+
+test("files are written, moved, read in part and listed beyond one page", async () => {
+  const box = sandbox();
+  await box.writeFile("a", "one ");
+  await box.writeFile("a", "two", { append: true });
+  await box.makeDirectory("d");
+  await box.copy("a", "b");
+  await box.rename("b", "d/c");
+  await box.remove("a");
+  expect(String(await box.readFile("d/c"))).toBe("one two");
+  expect(await Array.fromAsync(box.readStream("d/c", { offset: 4, length: 2 }), String)).toEqual(["tw"]);
+  await expect(box.readFile("a")).rejects.toMatchObject({ reason: "NotFound" });
+  for (let n = 0; n < 1000; n++) await stage.files.makeDirectory(`/w/${n}`);
+  expect(await Array.fromAsync(box.listFiles())).toHaveLength(1001);
+});
+
+test("a signal ends a command also while the line is broken, and the session keeps nothing of it", async () => {
+  const leaving = new AbortController();
+  const output = Array.from({ length: 40 }, () => ({ data: "x".repeat(50_000) }));
+  const { result } = sandbox().spawn(shell({ durationMs: 1e9, output }), { signal: leaving.signal });
+  await stage.clock.elapse(10);
+  cut();
+  leaving.abort(new Error("enough"));
+  await expect(result).rejects.toThrow("enough");
+  await stage.clock.elapse(10_000);
+  expect([await line.list(), line.running]).toEqual([[], []]);
+});
+
+test("the session keeps nothing of a file whose reader has left", async () => {
+  await stage.files.writeFile("/w/large", Buffer.alloc(8_000_000));
+  for await (const _ of sandbox().readStream("large")) break;
+  await stage.clock.elapse(1000);
+  expect(await line.list()).toEqual([]);
 });

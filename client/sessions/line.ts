@@ -53,16 +53,19 @@ export class SessionLine {
 
   /** Begins an operation; without content it goes on with one that is there. */
   begin(id: string, content: SessionOperation | undefined): RemoteOperation {
-    const operation = new RemoteOperation(id, content, (message, data) => this.#send(message, data));
+    const operation = new RemoteOperation(
+      id,
+      content,
+      (message, data) => this.#send(message, data),
+      () => {
+        if (this.#operations.get(id) === operation) this.#operations.delete(id);
+      },
+    );
     if (this.#over !== undefined) {
       operation.fail(this.#over);
       return operation;
     }
     this.#operations.set(id, operation);
-    const forget = () => {
-      if (this.#operations.get(id) === operation) this.#operations.delete(id);
-    };
-    operation.result.then(forget, forget);
     if (this.#socket !== undefined) operation.begin();
     return operation;
   }

@@ -1,7 +1,11 @@
 import type { ClientMessage } from "#api/session-api.ts";
+import type { Content } from "./sandbox.ts";
 
 /** Bytes in one message: large enough that the way there and back does not matter. */
 const pieceBytes = 512 * 1024;
+
+/** Text as UTF-8. */
+export const bytesOf = (data: string | Uint8Array) => (typeof data === "string" ? Buffer.from(data) : data);
 
 interface Piece {
   readonly offset: number;
@@ -20,6 +24,7 @@ export class RemoteInput {
   #offset = 0;
   #current: Piece | undefined;
   #isOpen = false;
+  #isClosed = false;
   /** Somebody else has sent before: how much is asked first. */
   #isForeign: boolean;
   #last: Promise<void> = Promise.resolve();
@@ -30,13 +35,24 @@ export class RemoteInput {
     this.#send = send;
   }
 
-  /** Resolves when the other side has it. */
-  async write(data: Uint8Array): Promise<void> {
-    for (let at = 0; at < data.byteLength; at += pieceBytes) await this.#add(data.subarray(at, at + pieceBytes), false);
+  /** Resolves when the other side has it, or the operation is over. Calls keep their order, also when nobody waits in between. */
+  write(data: Uint8Array): Promise<void> {
+    for (let at = 0; at < data.byteLength; at += pieceBytes) this.#add(data.subarray(at, at + pieceBytes), false);
+    return this.#last;
   }
 
   end(): Promise<void> {
-    return this.#add(new Uint8Array(), true);
+    this.#add(new Uint8Array(), true);
+    return this.#last;
+  }
+
+  /** Sends all of a source and the end; of an operation that is over the rest is not read. @throws what the source does */
+  async feed(source: Content): Promise<void> {
+    for await (const piece of typeof source === "string" || source instanceof Uint8Array ? [source] : source) {
+      await this.write(bytesOf(piece));
+      if (this.#isClosed) return;
+    }
+    await this.end();
   }
 
   /** Input can be taken (again): there is a connection, and the operation has begun. */
@@ -55,7 +71,7 @@ export class RemoteInput {
     this.#isOpen = false;
     this.#current?.taken();
     this.#current = undefined;
-    this.#add = async () => {};
+    this.#isClosed = true;
   }
 
   /**
@@ -82,17 +98,17 @@ export class RemoteInput {
     return true;
   }
 
-  #add = (data: Uint8Array, end: boolean): Promise<void> => {
+  #add(data: Uint8Array, end: boolean): void {
     this.#last = this.#last.then(
       () =>
         new Promise<void>((taken) => {
+          if (this.#isClosed) return taken();
           this.#current = { offset: this.#offset, data, end, taken };
           this.#offset += data.byteLength;
           this.#say();
         }),
     );
-    return this.#last;
-  };
+  }
 
   #say(): void {
     if (!this.#isOpen) return;

@@ -21,6 +21,7 @@ export class RemoteOperation {
   readonly input: RemoteInput;
   /** How it ended. @throws OperationFailedError, or what ended the session */
   readonly result: Promise<SessionResult>;
+  readonly #onOver: () => void;
   readonly #send: Send;
   readonly #end = Promise.withResolvers<SessionResult>();
   readonly #pieces: (OutputPiece & { readonly seq: number })[] = [];
@@ -28,9 +29,12 @@ export class RemoteOperation {
   #received = 0;
   #isOver = false;
   #isCancelled = false;
+  #isAbandoned = false;
   #unacknowledged = { bytes: 0, pieces: 0 };
 
-  constructor(id: string, content: SessionOperation | undefined, send: Send) {
+  /** @param onOver called when nothing more is to be said or heard of it */
+  constructor(id: string, content: SessionOperation | undefined, send: Send, onOver: () => void) {
+    this.#onOver = onOver;
     this.id = id;
     this.content = content;
     this.#send = send;
@@ -58,6 +62,18 @@ export class RemoteOperation {
     this.#isCancelled = true;
   }
 
+  /** It fails for its caller at once. The line goes on with it until the server has ended it, and may forget it. */
+  abandon(why: unknown): void {
+    if (this.#isOver || this.#isAbandoned) return;
+    this.#isAbandoned = true;
+    this.noteCancel();
+    this.#send({ type: "cancel", id: this.id });
+    if (this.#received > 0) this.#acknowledge(this.#received);
+    this.input.close();
+    this.#wake();
+    this.#end.reject(why);
+  }
+
   /** A message of the server about it. */
   take(message: Exclude<ServerMessage, { type: "operations" }>, data: Buffer): void {
     if (this.#isOver) return;
@@ -68,7 +84,9 @@ export class RemoteOperation {
         return;
       case "taken":
         if (!this.input.taken(message.offset)) {
-          this.fail(new OperationFailedError("Lost", "what was sent is lost, because the agent of the Pod restarted"));
+          this.abandon(
+            new OperationFailedError("Lost", "what was sent is lost, because the agent of the Pod restarted"),
+          );
         }
         return;
       case "failed":
@@ -80,6 +98,7 @@ export class RemoteOperation {
     if (message.seq <= this.#received) return;
     this.#received = message.seq;
     if (message.type === "started") this.input.open();
+    else if (message.type === "output" && this.#isAbandoned) this.#acknowledge(message.seq);
     else if (message.type === "output") {
       this.#pieces.push({ stream: message.stream, data, seq: message.seq });
       this.#wake();
@@ -103,7 +122,7 @@ export class RemoteOperation {
       if (piece !== undefined) {
         this.#note(piece.seq, piece.data.byteLength);
         yield piece;
-      } else if (this.#isOver) return;
+      } else if (this.#isOver || this.#isAbandoned) return;
       else await this.#changed.promise;
     }
   }
@@ -121,6 +140,7 @@ export class RemoteOperation {
 
   #over(): void {
     this.#isOver = true;
+    this.#onOver();
     this.input.close();
     this.#wake();
   }
