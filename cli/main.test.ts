@@ -112,3 +112,14 @@ test("a fault of ours is not taken for a mistake of the user", async () => {
   expect(code).toBe(exitCodes.platform);
   expect(err[0]).toBe("krt: this is a fault of krt, not of your files: Error: no cluster may be started here");
 });
+
+test("Ctrl-C while a command waits is no fault of krt", async () => {
+  const { env, err } = fakeEnvironment(files);
+  const interrupted = AbortSignal.abort(new Error("SIGINT"));
+  const code = await runCommand(["function", "delete", "a"], {
+    ...env,
+    interrupted,
+    connect: () => Promise.reject(interrupted.reason),
+  });
+  expect([code, err.take()]).toEqual([exitCodes.interrupted, []]);
+});

@@ -34,6 +34,7 @@ export async function runCommand(argv: readonly string[], world: Environment): P
 function report(error: unknown, env: Environment): ExitCode {
   // Commander has said what there is to say; help and version are no errors.
   if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.succeeded : exitCodes.usage;
+  if (env.interrupted.aborted && error === env.interrupted.reason) return exitCodes.interrupted;
   if (error instanceof ManifestError) {
     const lines = formatProblems(error.problems);
     const count = lines.length === 1 ? "1 problem" : `${lines.length} problems`;

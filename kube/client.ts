@@ -64,7 +64,7 @@ function resourceClient<T extends KubeObject>(transport: Transport, resource: Re
       transport.request<T>({
         method: "POST",
         path: pathOf(resource, { namespace: object.metadata.namespace }),
-        query: { fieldValidation: options.fieldValidation },
+        query: { fieldValidation: options.fieldValidation, dryRun: options.dryRun },
         body: { ...typeMeta, ...object },
       }),
 

@@ -44,6 +44,8 @@ export interface Preconditions {
 export interface CreateOptions {
   /** What unknown fields do; the server's default is to warn. */
   readonly fieldValidation?: "Strict" | "Warn" | "Ignore" | undefined;
+  /** Answers as if it were created, and stores nothing. */
+  readonly dryRun?: "All" | undefined;
 }
 
 /**

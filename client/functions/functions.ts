@@ -9,7 +9,7 @@ import type { Gateway } from "#client/gateway/gateway.ts";
 import type { Place } from "#client/place.ts";
 import { createRun } from "#client/runs/runs.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { failure, isNotFound, StatusError } from "#kube/transport.ts";
+import { failure, isAlreadyExists, isNotFound, isOverQuota, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";
 
 export interface CallOptions {
@@ -82,7 +82,7 @@ export const isFunction = ({ spec }: Run): boolean => spec.mode?.function !== un
 
 /**
  * Puts a function in the place of the one of its name, and waits until it takes calls. The one before finishes its calls first; in
- * between nobody answers.
+ * between nobody answers. It stays when the cluster would refuse the new one.
  *
  * @returns the Run: it is Ready, or has ended because its handler cannot be loaded
  * @throws StatusError 409 when a Run of that name is no function
@@ -94,37 +94,33 @@ export async function deployFunction(run: New<Run>, place: Place, signal?: Abort
     if (!isFunction(before)) {
       throw new StatusError(failure(409, "Conflict", `there is a Run ${name} already, and it is no function`));
     }
+    await createRun(run, place, { dryRun: "All" }).catch((error: unknown) => {
+      // Name and quota are looked at last, and the one before gives both back.
+      if (!isAlreadyExists(error) && !isOverQuota(error)) throw error;
+    });
     await endFunction(before, place, signal);
   }
   await createRun(run, place);
   return functionReady(name, place, signal);
 }
 
-/** Lets a function finish its calls, and deletes it. */
-export async function endFunction(
-  run: Run,
-  { client, namespace, clock, random }: Place,
-  signal?: AbortSignal,
-): Promise<void> {
-  const ref = { name: run.metadata.name, namespace };
-  const kind = client.of(runs);
-  const { phase } = run.status ?? {};
-  if (phase === "Ready" || phase === "Finalizing") {
-    await kind.patch(ref, { spec: { termination: { mode: "Drain" } } });
-    const until = ({ status }: Run) => isTerminal(status?.phase);
-    await watchObject(runs, ref, { until, ...(signal && { signal }) }, { client, clock, random });
-  }
-  await kind.delete(ref, { ...(run.metadata.uid !== undefined && { preconditions: { uid: run.metadata.uid } }) });
-  await deleted(ref, { client, clock, random }, signal);
-}
-
-async function deleted(
-  ref: { readonly name: string; readonly namespace: string },
-  deps: Pick<Place, "client" | "clock" | "random">,
-  signal?: AbortSignal,
-): Promise<void> {
+/** Lets a function finish its calls, and deletes it. @throws the reason of the signal; the calls go on then */
+export async function endFunction({ metadata, status }: Run, place: Place, signal?: AbortSignal): Promise<void> {
+  const { name, uid } = metadata;
+  const ref = { name, namespace: place.namespace };
+  const kind = place.client.of(runs);
+  const waitUntil = async (until: (run: Run) => boolean) => {
+    await watchObject(runs, ref, { until, ...(signal && { signal }) }, place);
+    signal?.throwIfAborted();
+  };
+  signal?.throwIfAborted();
   try {
-    await watchObject(runs, ref, { until: () => false, ...(signal && { signal }) }, deps);
+    if (status?.phase === "Ready" || status?.phase === "Finalizing") {
+      await kind.patch(ref, { metadata: { uid }, spec: { termination: { mode: "Drain" } } });
+      await waitUntil((run) => run.metadata.uid !== uid || isTerminal(run.status?.phase));
+    }
+    await kind.delete(ref, { preconditions: { uid } });
+    await waitUntil((run) => run.metadata.uid !== uid);
   } catch (error) {
     if (!(error instanceof DeletedError) && !isNotFound(error)) throw error;
   }

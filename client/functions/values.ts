@@ -18,13 +18,13 @@ export class FunctionAnswerError extends Error {
 
 const isBytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array;
 
-const send = (gateway: Pick<Gateway, "send">, target: Target, input: unknown, options: CallOptions) =>
-  callFunction(
-    gateway,
-    target,
-    isBytes(input) ? input : Buffer.from(input === undefined ? "" : JSON.stringify(input)),
-    { contentType: isBytes(input) ? "application/octet-stream" : "application/json", ...options },
-  );
+async function send(gateway: Pick<Gateway, "send">, target: Target, input: unknown, options: CallOptions) {
+  const { contentType = isBytes(input) ? "application/octet-stream" : "application/json" } = options;
+  const bytes = isBytes(input) ? input : Buffer.from(JSON.stringify(input) ?? "");
+  const answer = await callFunction(gateway, target, bytes, { ...options, contentType });
+  if (answer.code >= 400) throw new FunctionAnswerError(target.name, answer.code, await readValue(answer));
+  return answer;
+}
 
 interface Target {
   readonly namespace: string;
@@ -43,38 +43,51 @@ export async function callWithValue(
   input: unknown,
   options: CallOptions = {},
 ): Promise<unknown> {
-  const answer = await send(gateway, target, input, options);
-  const value = await readValue(answer);
-  if (answer.code >= 400) throw new FunctionAnswerError(target.name, answer.code, value);
-  return value;
+  return readValue(await send(gateway, target, input, options));
 }
 
-async function readValue({ contentType, body }: CallAnswer): Promise<unknown> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of body) chunks.push(chunk);
-  const bytes = Buffer.concat(chunks);
-  const [type = ""] = contentType.split(";");
-  if (type === "application/json") return JSON.parse(bytes.toString("utf8"));
-  if (type === "application/x-ndjson") return linesOf(bytes.toString("utf8")).map((line) => JSON.parse(line));
-  return type.startsWith("text/") ? bytes.toString("utf8") : bytes;
-}
-
-const linesOf = (text: string) => text.split("\n").filter((line) => line !== "");
-
-/** Calls a function that yields, and gives each item when it comes. Whoever stops reading ends the function. */
+/**
+ * Calls a function that yields, and gives each item when it comes; bytes and text come in pieces of any size, and a value that is
+ * returned as the only item. Whoever stops reading ends the function.
+ *
+ * @throws as {@link callWithValue} does
+ */
 export async function* streamValues(
   gateway: Pick<Gateway, "send">,
   target: Target,
   input: unknown,
   options: CallOptions = {},
 ): AsyncGenerator<unknown> {
-  const { body } = await send(gateway, target, input, options);
+  const answer = await send(gateway, target, input, options);
+  const type = mediaType(answer);
+  if (type === "application/json") {
+    const value = await readValue(answer);
+    if (value !== undefined) yield value;
+  } else if (type === "application/x-ndjson") yield* itemsIn(answer.body);
+  else yield* type.startsWith("text/") ? textsIn(answer.body) : answer.body;
+}
+
+const mediaType = ({ contentType }: CallAnswer) => contentType.replace(/;.*/, "").trim().toLowerCase();
+
+async function readValue(answer: CallAnswer): Promise<unknown> {
+  const type = mediaType(answer);
+  if (type === "application/x-ndjson") return Array.fromAsync(itemsIn(answer.body));
+  const bytes = Buffer.concat(await Array.fromAsync(answer.body));
+  if (type === "application/json") return bytes.length === 0 ? undefined : JSON.parse(bytes.toString("utf8"));
+  return type.startsWith("text/") ? bytes.toString("utf8") : bytes;
+}
+
+async function* textsIn(body: CallAnswer["body"]): AsyncGenerator<string> {
   const decoder = new TextDecoder();
+  for await (const chunk of body) yield decoder.decode(chunk, { stream: true });
+}
+
+async function* itemsIn(body: CallAnswer["body"]): AsyncGenerator<unknown> {
   let rest = "";
-  for await (const chunk of body) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
+  for await (const text of textsIn(body)) {
+    const lines = (rest + text).split("\n");
     rest = lines.pop() ?? "";
-    for (const line of lines) yield JSON.parse(line);
+    for (const line of lines) if (line !== "") yield JSON.parse(line);
   }
   if (rest !== "") yield JSON.parse(rest);
 }

@@ -1,10 +1,11 @@
 /** Adapter: the connection to the Runtime Gateway of a cluster. */
+
 import { buildConnector, type Dispatcher, Pool } from "undici";
-import { failureHeader } from "#api/gateway-api.ts";
+import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
 import { statusError } from "#kube/http-status.ts";
 import type { Credentials } from "#kube/http-transport.ts";
 import type { Clock } from "#kube/ports.ts";
-import { TransportError } from "#kube/transport.ts";
+import { StatusError, TransportError } from "#kube/transport.ts";
 import type { GatewayPlace } from "./place.ts";
 
 export interface GatewayRequest {
@@ -51,10 +52,17 @@ export class Gateway {
 
   /**
    * @returns an answer whose body has to be read
-   * @throws StatusError when the platform refuses; TransportError when there is no answer
+   * @throws StatusError when the platform or a proxy refuses; TransportError when there is no answer
    */
-  async send({ method, path, headers, body, signal }: GatewayRequest): Promise<GatewayAnswer> {
-    const { headers: identity } = await this.#credentials(false);
+  send(request: GatewayRequest): Promise<GatewayAnswer> {
+    // Nothing was done for a caller who is not known, so it may be sent again.
+    return this.#send(request, false).catch((error: unknown) =>
+      error instanceof StatusError && error.code === 401 ? this.#send(request, true) : Promise.reject(error),
+    );
+  }
+
+  async #send({ method, path, headers, body, signal }: GatewayRequest, renew: boolean): Promise<GatewayAnswer> {
+    const { headers: identity } = await this.#credentials(renew);
     let answer: Dispatcher.ResponseData;
     try {
       answer = await this.#pool.request({
@@ -68,7 +76,9 @@ export class Gateway {
       signal?.throwIfAborted();
       throw new TransportError(`the gateway at ${this.url} does not answer`, { cause: error });
     }
-    if (answer.headers[failureHeader] === undefined)
+    // A function may answer with any code. What lacks the name of a call comes from the gateway, or from a proxy before it.
+    const isAnswer = answer.statusCode < 300 || answer.headers[callIdHeader] !== undefined;
+    if (isAnswer && answer.headers[failureHeader] === undefined)
       return { code: answer.statusCode, headers: answer.headers, body: answer.body };
     const retryAfter = answer.headers["retry-after"];
     const text = await answer.body.text();

@@ -5,6 +5,7 @@ import type { Unnamed } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import type { Place } from "#client/place.ts";
+import type { CreateOptions } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
 
 /** Whether a Run has ended, however it did. */
@@ -25,11 +26,15 @@ export async function requireRuntime(name: string, { client, namespace }: Pick<P
  *
  * @throws StatusError 404 about the Runtime when there is none of that name: the Run would only wait for it
  */
-export async function createRun(run: Unnamed<Run>, place: Pick<Place, "client" | "namespace">): Promise<Run> {
+export async function createRun(
+  run: Unnamed<Run>,
+  place: Pick<Place, "client" | "namespace">,
+  { dryRun }: Pick<CreateOptions, "dryRun"> = {},
+): Promise<Run> {
   await requireRuntime(run.spec.runtime, place);
   const { client, namespace } = place;
   const metadata = { ...run.metadata, namespace };
-  return client.of(runs).create({ ...run, metadata }, { fieldValidation: "Strict" });
+  return client.of(runs).create({ ...run, metadata }, { fieldValidation: "Strict", dryRun });
 }
 
 /**

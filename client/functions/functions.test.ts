@@ -1,0 +1,83 @@
+import { beforeEach, expect, test } from "vitest";
+import type { Run, RunSpec } from "#api/kinds/run.ts";
+import { runs, runtimes } from "#api/resources.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { deployFunction } from "./functions.ts";
+
+const namespace = "default";
+const metadata = { name: "greet", namespace };
+const spec = {
+  runtime: "bash",
+  source: { inline: "x", inlinePath: "greet.sh" },
+  mode: { function: { handler: "greet.handle" } },
+};
+let plane: ControlPlane;
+let before: Run;
+
+const current = () => plane.find(runs, "greet");
+async function move(...phases: string[]): Promise<void> {
+  for (const phase of phases)
+    await plane.client.of(runs).patch(metadata, { status: { phase } }, { subresource: "status" });
+}
+const deploy = (change: Partial<RunSpec> = {}, signal?: AbortSignal) =>
+  deployFunction(
+    { metadata, spec: { ...spec, ...change } },
+    { ...plane, namespace, random: seededRandom(1) },
+    signal,
+  ).then(
+    ({ status }) => status?.phase,
+    (error: Error) => error.message,
+  );
+
+beforeEach(async () => {
+  plane = new ControlPlane();
+  const template = { spec: { containers: [{ name: "runtime", image: "x" }] } };
+  await plane.create(runtimes, { metadata: { name: "bash", namespace }, spec: { template } });
+  before = await plane.create(
+    runs,
+    { metadata, spec },
+    { phase: "Scheduled" },
+    { phase: "Running" },
+    { phase: "Ready" },
+  );
+  return () => plane.stop();
+});
+
+test.each([
+  [{ runtime: "bsah" }, "bsah"],
+  [{ timeout: "soon" }, "spec.timeout"],
+])("a function that would be refused, %j, leaves the one before in place", async (change, why) => {
+  const deployed = deploy(change);
+  await plane.settle();
+  expect(await current()).toEqual(before);
+  expect(await deployed).toContain(why);
+});
+
+test("who stops waiting does not break off the calls of the one before", async () => {
+  const leaving = new AbortController();
+  const deployed = deploy({}, leaving.signal);
+  await plane.settle();
+  leaving.abort(new Error("enough"));
+  expect(await deployed).toBe("enough");
+  expect((await current())?.metadata.uid).toBe(before.metadata.uid);
+});
+
+test.each([
+  ["has finished its calls", () => move("Finalizing", "Succeeded")],
+  ["was deleted meanwhile", () => plane.client.of(runs).delete(metadata)],
+])("a function takes its place when the one before %s", async (_, end) => {
+  const deployed = deploy();
+  await plane.settle();
+  expect((await current())?.spec.termination).toEqual({ mode: "Drain" });
+  await end();
+  await plane.settle();
+  await move("Scheduled", "Running", "Ready");
+  expect(await deployed).toBe("Ready");
+});
+
+test("a task of that name is not replaced", async () => {
+  await plane.client.of(runs).delete(metadata);
+  await plane.create(runs, { metadata, spec: { runtime: "bash", source: { inline: "x" } } });
+  expect(await deploy()).toBe("there is a Run greet already, and it is no function");
+});

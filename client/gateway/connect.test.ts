@@ -1,0 +1,106 @@
+/** The client of the gateway against whatever may answer at its address. */
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type OutgoingHttpHeaders } from "node:http";
+import type { AddressInfo } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
+import { systemClock } from "#kube/system-clock.ts";
+import { connectGateway } from "./connect.ts";
+import { Gateway } from "./gateway.ts";
+
+type Answer = readonly [code: number, headers: OutgoingHttpHeaders, body: string];
+
+/** Gives the answers one after the other, and hangs up after the last. */
+async function serve(...answers: Answer[]) {
+  const asked: IncomingMessage[] = [];
+  const server = createServer((request, response) => {
+    asked.push(request);
+    const [code, headers, body] = answers.shift() ?? [];
+    if (code === undefined) response.destroy();
+    else response.writeHead(code, headers).end(body);
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/below/`;
+  const client = connectGateway({ url, token: "secret\n", namespace: "team" });
+  onTestFinished(() => client.close().then(() => server.close().closeAllConnections()));
+  return { client, asked, url };
+}
+
+const ofFunction = (code: number, type: string, body: string): Answer => [
+  code,
+  { [callIdHeader]: "1", "content-type": type },
+  body,
+];
+const task = (fields: object): Answer => [200, {}, JSON.stringify({ name: "a", ...fields })];
+const said = (asked: readonly IncomingMessage[]) =>
+  asked.map(({ method, url }) => `${method} ${url?.replace("/below/v1/namespaces/team", "")}`);
+
+test.each([
+  ["application/json", '{\n  "a": 1\n}', { a: 1 }, [{ a: 1 }]],
+  ["Application/JSON ; charset=utf-8", "1", 1, [1]],
+  ["application/json", "", undefined, []],
+  ["application/x-ndjson", '1\n\n"a"\n2', [1, "a", 2], [1, "a", 2]],
+  ["text/plain", "ä\n", "ä\n", ["ä\n"]],
+  ["application/octet-stream", "ab", Buffer.from("ab"), [Buffer.from("ab")]],
+])("an answer of %s, %j, as a value and as items", async (type, body, value, items) => {
+  const { client } = await serve(ofFunction(200, type, body), ofFunction(200, type, body));
+  expect(await client.callFunction("f")).toEqual(value);
+  expect(await Array.fromAsync(client.streamFunction("f"))).toEqual(items);
+});
+
+test("a refusal of the function itself is an error, not a value or an item", async () => {
+  const refusal = ofFunction(400, "application/json", '{"why":"no"}');
+  const { client } = await serve(refusal, refusal);
+  const error = { name: "FunctionAnswerError", code: 400, answer: { why: "no" } };
+  await expect(client.callFunction("f")).rejects.toMatchObject(error);
+  await expect(client.streamFunction("f").next()).rejects.toMatchObject(error);
+});
+
+test.each([
+  [502, '{"message":"no upstream"}'],
+  [503, "<html>no upstream</html>"],
+  [302, "no upstream before a login"],
+])("a %i of a proxy is taken neither for a task nor for the answer of a function", async (code, body) => {
+  const { client } = await serve([code, {}, body], [code, {}, body]);
+  const error = { name: "StatusError", code, message: expect.stringContaining("no upstream") };
+  await expect(client.wait("a")).rejects.toMatchObject(error);
+  await expect(client.callFunction("f")).rejects.toMatchObject(error);
+});
+
+test("bytes are sent as bytes, with the token and the name of the call", async () => {
+  const { client, asked } = await serve(ofFunction(200, "text/plain", ""));
+  await client.callFunction("f", Buffer.from("ab"), { id: "mine", contentType: undefined });
+  expect(asked[0]?.headers).toMatchObject({
+    authorization: "Bearer secret",
+    "content-type": "application/octet-stream",
+    "content-length": "2",
+    [callIdHeader]: "mine",
+  });
+});
+
+test("a token that the gateway refuses is renewed, once; a function that says 401 is not called again", async () => {
+  const refusal: Answer = [401, { [failureHeader]: "Unauthorized" }, ""];
+  const { url, asked } = await serve(refusal, refusal, ofFunction(401, "text/plain", ""));
+  const gateway = new Gateway(
+    { url },
+    async (renew) => ({ headers: { authorization: renew ? "new" : "old" } }),
+    systemClock,
+  );
+  onTestFinished(() => gateway.close());
+  await expect(gateway.send({ method: "POST", path: "/" })).rejects.toMatchObject({ code: 401 });
+  expect(await gateway.send({ method: "POST", path: "/" })).toMatchObject({ code: 401 });
+  expect(asked.map(({ headers }) => headers.authorization)).toEqual(["old", "new", "old"]);
+});
+
+test("a task is submitted under its key and asked for until it is done", async () => {
+  const { client, asked } = await serve(task({}), task({ done: false }), task({ done: true }));
+  expect(await client.runTask({ runtime: "bash" }, { key: "once" })).toEqual({ name: "a", done: true });
+  expect(said(asked)).toEqual(["POST /tasks", "GET /tasks/a?wait=30s", "GET /tasks/a?wait=30s"]);
+  expect(asked[0]?.headers["idempotency-key"]).toBe("once");
+});
+
+test("a session that never opens says why, and is not left behind", async () => {
+  const { client, asked } = await serve(task({}), task({ done: true, phase: "Failed", message: "no source" }));
+  await expect(client.openSession({ runtime: "bash" })).rejects.toThrow("session a is Failed: no source");
+  expect(said(asked)).toEqual(["POST /sessions", "GET /sessions/a?wait=30s", "DELETE /tasks/a"]);
+});
