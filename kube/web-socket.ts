@@ -136,7 +136,7 @@ class OpenSocket implements MessageSocket {
   close(code?: number, reason?: string): void {
     // A paused socket would never see the answer to its close.
     if (this.#socket.isPaused) this.#socket.resume();
-    this.#socket.close(code, reason);
+    this.#socket.close(code, closeReason(reason));
   }
 
   #ended(error: Error | undefined): void {
@@ -176,3 +176,7 @@ function tlsOptions({ ca, cert, key, servername, rejectUnauthorized }: TlsMateri
     ...(rejectUnauthorized !== undefined && { rejectUnauthorized }),
   };
 }
+
+/** The beginning of a text, in whole characters: a close frame has room for 123 bytes (RFC 6455, 5.5), and `ws` throws at more. */
+export const closeReason = (text = ""): string =>
+  text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(123)).read);

@@ -109,11 +109,12 @@ class SharedWatch {
       if (this.#last === holder) this.end();
     };
     const reviewLater = () => {
+      if (!this.#viewers.has(viewer)) return;
       cancelReview = this.#deps.clock.after(reviewMs, () => {
         requireRights(client, rightsFor(this.#selection)).then(reviewLater, (error: unknown) => {
           // A cluster that is away for a moment has taken nobody's rights.
           if (error instanceof StatusError && error.code < 500 && error.code !== 429) fail(error);
-          else if (this.#viewers.has(viewer)) reviewLater();
+          else reviewLater();
         });
       });
     };

@@ -1,6 +1,7 @@
 import type { IncomingMessage, Server } from "node:http";
 import type { Duplex } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
+import { closeReason } from "#kube/web-socket.ts";
 import type { Page } from "./live.ts";
 
 /** Largest message from a page in bytes: it asks for things, it sends none. */
@@ -9,6 +10,8 @@ const maxMessageBytes = 64 * 1024;
 /** Above this a page counts as slow, in bytes. */
 const highWaterBytes = 4 * 1024 * 1024;
 
+/** Above this it is let go, and begins anew when it comes back: changes do not wait for a page as logs do. */
+const maxWaitingBytes = 128 * 1024 * 1024;
 /** How often a page is asked whether it is still there, in milliseconds; proxies close what is silent for a minute. */
 const pingMs = 25_000;
 
@@ -64,6 +67,7 @@ function converse(socket: WebSocket, begin: (page: Page) => Conversation): void 
   const conversation = begin({
     send: (text) =>
       new Promise((resolve) => {
+        if (socket.bufferedAmount > maxWaitingBytes) socket.terminate();
         if (socket.readyState !== socket.OPEN) return resolve();
         const isSlow = socket.bufferedAmount > highWaterBytes;
         socket.send(text, () => isSlow && resolve());
@@ -75,7 +79,7 @@ function converse(socket: WebSocket, begin: (page: Page) => Conversation): void 
       if (isBinary) throw new RangeError("messages are text");
       conversation.heard(String(data));
     } catch (error) {
-      socket.close(1007, error instanceof Error ? error.message.slice(0, 100) : "not understood");
+      socket.close(1007, error instanceof Error ? closeReason(error.message) : "not understood");
     }
   });
   socket.on("close", () => conversation.close());

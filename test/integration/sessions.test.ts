@@ -4,6 +4,7 @@ import { runtimes } from "#api/resources.ts";
 import { decodeMessage, encodeMessage, type ServerMessage, sessionPath, sessionProtocol } from "#api/session-api.ts";
 import { systemMachine } from "#cli/system/machine.ts";
 import type { Place } from "#client/place.ts";
+import { cancelRun } from "#client/runs/runs.ts";
 import { type OpenSessionOptions, openSession } from "#client/sessions/open.ts";
 import { joinSession } from "#client/sessions/session.ts";
 import { createClient } from "#kube/client.ts";
@@ -243,4 +244,12 @@ test("a message that makes no sense closes the connection, with the field", asyn
     for await (const bytes of socket?.messages() ?? []) decodeMessage<ServerMessage>(bytes);
   };
   await expect(read()).rejects.toMatchObject({ code: 4001, reason: expect.stringMatching(/^id:/) });
+});
+
+test("a session with a client is cancelled also for a long reason", async () => {
+  const session = await open();
+  const { result } = session.spawn("sleep 600");
+  await cancelRun(session.run.name, "überflüssig ".repeat(20), placeOf(cluster.transport));
+  await expect(result).rejects.toThrow("überflüssig");
+  expect((await cluster.finished(session.run.name)).status?.phase).toBe("Cancelled");
 });

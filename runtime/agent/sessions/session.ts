@@ -129,7 +129,7 @@ export class Session implements Service {
         const { message, data } = decodeMessage<ClientMessage>(bytes);
         const problem = checkMessage(message);
         if (problem !== undefined) {
-          socket.close(sessionCloseCodes.malformed, problem.slice(0, 120));
+          socket.close(sessionCloseCodes.malformed, problem);
           return;
         }
         await this.#take(message, data, socket, attached, left.signal);
