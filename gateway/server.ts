@@ -7,6 +7,7 @@ import { routeUpgrades } from "#kube/process/route-upgrades.ts";
 import { contextOf, serving } from "#kube/process/server-life.ts";
 import { keepAliveMs, patience } from "#kube/process/server-limits.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
+import { DeletedError } from "#kube/watch-object.ts";
 
 export interface GatewayLimits {
   /** Largest body of a request in bytes. */
@@ -116,6 +117,7 @@ export async function serveGateway(options: ServeGatewayOptions): Promise<Gatewa
 
 function statusOf(error: unknown, limits: GatewayLimits): StatusError {
   if (error instanceof StatusError) return error;
+  if (error instanceof DeletedError) return new StatusError(failure(404, "NotFound", error.message));
   if (error instanceof TransportError) {
     const message = "the API server does not answer, so nobody can say what you may do; try again in a moment";
     return new StatusError(failure(503, "ServiceUnavailable", message), 1000, { cause: error });

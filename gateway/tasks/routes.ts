@@ -193,6 +193,7 @@ async function follow(
 }
 
 function goneOf({ raw }: FastifyReply): AbortSignal {
+  if (raw.destroyed) return AbortSignal.abort();
   const gone = new AbortController();
   raw.once("close", () => gone.abort());
   return gone.signal;
@@ -200,7 +201,7 @@ function goneOf({ raw }: FastifyReply): AbortSignal {
 
 function jsonOf(body: unknown): unknown {
   try {
-    return JSON.parse(body instanceof Buffer ? body.toString("utf8") : "");
+    return JSON.parse(body instanceof Buffer ? new TextDecoder().decode(body) : "");
   } catch {
     throw new StatusError(failure(400, "BadRequest", "the body is no JSON; send the spec of a Run"));
   }

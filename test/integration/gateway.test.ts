@@ -243,3 +243,15 @@ test("a function may be called http, and a request in the name of somebody else 
   expect((await ask(`${root}/http/http/a/http/b?c=d`)).json()).toMatchObject({ path: "/a/http/b" });
   expect((await ask(`${root}/echo/call`, { headers: { "impersonate-user": "ann" } })).code).toBe(400);
 });
+
+test("a spec may begin with a byte order mark; who waits for a task that is deleted hears that it is gone", async () => {
+  const body = `\uFEFF${JSON.stringify({ runtime: "bash", source: { inline: "sleep 61" } })}`;
+  const waiting = ask(`/v1/namespaces/${namespace}/tasks?wait=30s`, { body });
+  const find = async () =>
+    (await cluster.client.of(runs).list({ namespace, fieldSelector: "status.phase=Running" })).items.filter(
+      ({ spec }) => spec.source?.inline === "sleep 61",
+    );
+  await expect.poll(find).toHaveLength(1);
+  for (const { metadata } of await find()) await cluster.client.of(runs).delete(metadata);
+  expect((await waiting).json()).toMatchObject({ code: 404, reason: "NotFound" });
+});
