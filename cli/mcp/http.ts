@@ -10,6 +10,13 @@ const mostClients = 32;
 
 const digest = (text: string) => createHash("sha256").update(text).digest();
 
+interface McpClient {
+  readonly transport: StreamableHTTPServerTransport;
+  readonly sandbox: Sandbox;
+  /** Requests under way; who is there mostly holds one open, for events. */
+  requests: number;
+}
+
 export interface McpHttpOptions {
   readonly version: string;
   /** 0 takes a free one. */
@@ -28,7 +35,8 @@ export interface McpHttpServer {
 /** Serves `http://127.0.0.1:PORT/mcp`. Other programs of this machine reach it, and web pages try: so it wants a token. */
 export async function serveMcpHttp(options: McpHttpOptions): Promise<McpHttpServer> {
   const wanted = digest(`Bearer ${options.token}`);
-  const clients = new Map<string, { readonly transport: StreamableHTTPServerTransport; readonly sandbox: Sandbox }>();
+  /** In the order of their last requests. */
+  const clients = new Map<string, McpClient>();
 
   async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const refuse = (code: number, message: string) => {
@@ -40,15 +48,23 @@ export async function serveMcpHttp(options: McpHttpOptions): Promise<McpHttpServ
     const id = request.headers["mcp-session-id"];
     if (id !== undefined) {
       const client = clients.get(String(id));
-      return client === undefined
-        ? refuse(404, "this client is not known any more")
-        : client.transport.handleRequest(request, response);
+      if (client === undefined) return refuse(404, "this client is not known any more");
+      clients.delete(String(id));
+      clients.set(String(id), client);
+      client.requests++;
+      response.once("close", () => client.requests--);
+      return client.transport.handleRequest(request, response);
     }
-    if (clients.size >= mostClients) return refuse(503, `${mostClients} clients are here already`);
+    if (clients.size >= mostClients) {
+      // The protocol lets a client leave without saying so.
+      const silent = clients.values().find(({ requests }) => requests === 0);
+      if (silent === undefined) return refuse(503, `${mostClients} clients are here already`);
+      await silent.transport.close();
+    }
     const sandbox = options.createSandbox();
     const transport = new StreamableHTTPServerTransport({
       sessionIdGenerator: randomUUID,
-      onsessioninitialized: (made) => void clients.set(made, { transport, sandbox }),
+      onsessioninitialized: (made) => void clients.set(made, { transport, sandbox, requests: 0 }),
     });
     transport.onclose = () => {
       clients.delete(transport.sessionId ?? "");

@@ -1,4 +1,6 @@
+import { SessionEndedError } from "#client/sessions/errors.ts";
 import type { Session } from "#client/sessions/session.ts";
+import { StatusError, TransportError } from "#kube/transport.ts";
 
 /** The session of one MCP client: opened by the first who needs it, anew when it has ended, closed with the client. */
 export class Sandbox {
@@ -15,12 +17,15 @@ export class Sandbox {
     if (this.#isClosed) throw new Error("the client has left");
     this.#session ??= this.#open();
     const used = this.#session;
+    let session: Session | undefined;
     try {
-      return await work(await used);
+      session = await used;
+      return await work(session);
     } catch (error) {
-      if (error instanceof Error && error.name !== "OperationFailedError" && this.#session === used) {
-        this.#session = undefined;
-      }
+      // Whatever else went wrong, the session and its files are still there.
+      const isLost =
+        error instanceof SessionEndedError || error instanceof StatusError || error instanceof TransportError;
+      if ((isLost || session === undefined) && this.#session === used) this.#session = undefined;
       throw error;
     }
   }

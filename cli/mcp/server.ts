@@ -63,12 +63,10 @@ export function createMcpServer(version: string, sandbox: Sandbox): McpServer {
       annotations: { readOnlyHint: true },
     },
     async ({ path: file, offset = 0 }) => {
-      const text = await sandbox.use(async (session) => {
-        const pieces: Buffer[] = [];
-        for await (const piece of session.readStream(file, { offset, length: mostText })) pieces.push(piece);
-        return Buffer.concat(pieces).toString("utf8");
-      });
-      return told(text);
+      const range = { offset, length: mostText + 1 };
+      const bytes = Buffer.concat(await sandbox.use((session) => Array.fromAsync(session.readStream(file, range))));
+      const rest = bytes.length > mostText ? `\n... it goes on at offset ${offset + mostText}` : "";
+      return told(bytes.toString("utf8", 0, mostText) + rest);
     },
   );
   server.registerTool(

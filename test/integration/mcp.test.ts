@@ -54,7 +54,7 @@ test("a client that starts krt mcp has a sandbox until it leaves", async () => {
   await allClosed();
 });
 
-test("clients over HTTP need the token, and each has a sandbox of its own", async () => {
+async function overHttp() {
   const place = { client: createClient(cluster.transport), namespace, clock: systemClock, random: systemRandom };
   const createSandbox = () => new Sandbox(() => openSession({ runtime: "bash" }, place));
   const server = await serveMcpHttp({ version: "1", port: 0, token: "secret", createSandbox });
@@ -65,13 +65,41 @@ test("clients over HTTP need the token, and each has a sandbox of its own", asyn
     await client.connect(transport as Parameters<Client["connect"]>[0]);
     return client;
   };
+  return { server, connect };
+}
+
+const run = (client: Client, command: string) =>
+  textOf(client.callTool({ name: "run_command", arguments: { command } }));
+
+test("clients over HTTP need the token, and each has a sandbox of its own", async () => {
+  const { server, connect } = await overHttp();
   await expect(connect("wrong")).rejects.toThrow();
   const [one, other] = [await connect("secret"), await connect("secret")];
-  const run = (client: Client, command: string) =>
-    textOf(client.callTool({ name: "run_command", arguments: { command } }));
   await run(one, "touch mine");
   expect((await run(one, "ls")).text).toContain("mine");
   expect((await run(other, "ls")).text).toBe("exit code 0");
+  await server.close();
+  await allClosed();
+});
+
+test("clients that leave without a word make room for others, and who is still there keeps the files", async () => {
+  const { server, connect } = await overHttp();
+  const staying = await connect("secret");
+  await run(staying, "touch mine");
+  for (let n = 0; n < 40; n++) await (await connect("secret")).close();
+  expect((await run(staying, "ls")).text).toContain("mine");
+  await server.close();
+  await allClosed();
+});
+
+test("too much output costs no files, and a file that is cut says where it goes on", async () => {
+  const { server, connect } = await overHttp();
+  const client = await connect("secret");
+  expect(await run(client, "seq 20000 > long; yes")).toMatchObject({ isError: true });
+  const read = async (offset: number) =>
+    (await textOf(client.callTool({ name: "read_file", arguments: { path: "long", offset } }))).text.slice(-50);
+  expect(await read(1)).toContain("offset 50001");
+  expect(await read(100_000)).toMatch(/20000\n$/);
   await server.close();
   await allClosed();
 });
