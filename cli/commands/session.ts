@@ -1,16 +1,19 @@
+import type { Command } from "commander";
 import { runs } from "#api/resources.ts";
 import { isTerminal, unfinishedRuns } from "#api/runs.ts";
 import { createHandle } from "#client/cluster/handle.ts";
 import { executedRun } from "#client/runs/handle.ts";
 import { type OpenSessionOptions, openSession } from "#client/sessions/open.ts";
 import { joinSession, type Session, whenReady } from "#client/sessions/session.ts";
+import { printable } from "#client/text.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster, type Session as Talk } from "../cluster/session.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { tableLines } from "../output/table.ts";
-import { download, parseCopy, upload } from "../sessions/copy.ts";
+import { blameFiles, download, parseCopy, upload } from "../sessions/copy.ts";
+import { commandIn } from "../sessions/exec-words.ts";
 import { follow, putThrough, requireTerminal, terminalSize } from "../sessions/interactive.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
 
@@ -53,7 +56,7 @@ export const addSession: AddCommand = (parent, env, end) => {
     .option("--timeout <duration>", "end it after so long in any case", duration)
     .action(async (flags: StartFlags) => {
       await inCluster(flags, env, async (talk) => {
-        const session = await openSession(optionsOf(flags), talk);
+        const session = await openSession({ ...optionsOf(flags), signal: env.interrupted }, talk);
         session.disconnect();
         env.out.write(`${session.run.name}\n`);
       });
@@ -72,18 +75,16 @@ export const addSession: AddCommand = (parent, env, end) => {
     .option("--env <name=value>", "variable of this command; may be given several times", pairs)
     .option("--timeout <duration>", "longest time (default: that of the session)", duration)
     .passThroughOptions()
-    .action(async (name: string, given: string[], flags: ExecFlags) => {
-      // Behind the first argument everything is the command's, the dashes as well.
-      const words = given[0] === "--" ? given.slice(1) : given;
-      const [only = "", ...more] = words;
+    .action(async (name: string, given: string[], _: unknown, self: Command) => {
+      const command = commandIn(given, self);
+      const flags = self.opts<ExecFlags>();
       const options = {
         directory: flags.directory,
         env: flags.env,
         timeoutMs: flags.timeout,
         input: flags.stdin === true,
       };
-      const run = (session: Session) =>
-        follow(session.spawn(more.length === 0 ? only : words, options), env, flags.stdin === true);
+      const run = (session: Session) => follow(session.spawn(command, options), env, flags.stdin === true);
       end(await inSession(name, flags, run));
     });
   withExamples(withClusterOptions(exec), env, "session exec", [
@@ -105,7 +106,7 @@ export const addSession: AddCommand = (parent, env, end) => {
         putThrough(session.spawn(flags.command, { input: true, terminal: terminalSize(env) }), env);
       if (name !== undefined) return end(await inSession(name, flags, run));
       const inNew = async (talk: Talk) => {
-        const session = await openSession(optionsOf(flags), talk);
+        const session = await openSession({ ...optionsOf(flags), signal: env.interrupted }, talk);
         try {
           return await run(session);
         } finally {
@@ -124,7 +125,11 @@ export const addSession: AddCommand = (parent, env, end) => {
     .argument("<TO>", "the other side")
     .action(async (from: string, to: string, flags: ClusterFlags) => {
       const { name, source, target, upload: isUpload } = parseCopy(from, to);
-      await inSession(name, flags, (session) => (isUpload ? upload : download)(env.copies, session, source, target));
+      const leftOut = (path: string) =>
+        env.err.write(`krt: ${printable(path)} is left out: it is neither a file nor a directory\n`);
+      await inSession(name, flags, (session) =>
+        (isUpload ? upload : download)(env.copies, session, source, target, leftOut).catch(blameFiles),
+      );
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(cp), env, "session cp", [
@@ -184,7 +189,11 @@ export const addSession: AddCommand = (parent, env, end) => {
       await inCluster(flags, env, async ({ client, namespace }) => {
         for (const name of names) {
           const ref = { name: bareName(runs, name), namespace };
-          const { status } = await client.of(runs).get(ref);
+          const { spec, status } = await client.of(runs).get(ref);
+          if (spec.mode?.session === undefined) {
+            const advice = `\`${env.invokedAs} cancel ${ref.name}\` ends it.`;
+            throw new CliError(`Run ${ref.name} is no session`, { advice, exitCode: exitCodes.refused });
+          }
           if (!isTerminal(status?.phase)) await client.of(runs).patch(ref, { spec: { termination: { mode } } });
         }
       });
@@ -195,7 +204,7 @@ export const addSession: AddCommand = (parent, env, end) => {
   async function inSession<T>(text: string, flags: ClusterFlags, work: (session: Session) => Promise<T>): Promise<T> {
     return inCluster(flags, env, async (talk) => {
       const name = bareName(runs, text);
-      await whenReady(name, talk);
+      await whenReady(name, talk, env.interrupted);
       const session = await joinSession(createHandle(executedRun, name, talk), talk);
       try {
         return await work(session);

@@ -42,6 +42,21 @@ async function remoteKind(session: Session, path: string) {
   }
 }
 
+/** The permission bits of a file in the session, which only its directory tells; the usual ones where that cannot be listed. */
+async function remoteMode(session: Session, path: string): Promise<number> {
+  const entries = await Array.fromAsync(session.listFiles(posix.dirname(path))).catch(() => []);
+  return (entries.find(({ name }) => name === posix.basename(path))?.mode ?? 0o644) & 0o777;
+}
+
+/** Throws what a call of this machine's system has refused as a CliError, and anything else as it is. */
+export function blameFiles(error: unknown): never {
+  if (!(error instanceof Error && "syscall" in error)) throw error;
+  throw new CliError(`the copy is not complete: ${error.message}`, {
+    advice: "Check that path on this machine.",
+    cause: error,
+  });
+}
+
 /** Copies a file or a directory to a session; into `to`, where that is a directory. */
 export async function upload(files: CopyFiles, session: Session, from: string, to: string): Promise<void> {
   const kind = await files.kind(from);
@@ -52,13 +67,22 @@ export async function upload(files: CopyFiles, session: Session, from: string, t
     if ((await files.kind(path)) === "Directory") {
       await session.makeDirectory(at);
       for (const name of await files.list(path)) await copy(join(path, name), posix.join(at, name));
-    } else await session.writeFile(at, files.read(path), { mode: await files.mode(path) });
+      return;
+    }
+    const mode = await files.mode(path);
+    await session.writeFile(at, files.read(path), { mode });
   };
   await copy(from, target);
 }
 
-/** The same from a session. Links are left out. */
-export async function download(files: CopyFiles, session: Session, from: string, to: string): Promise<void> {
+/** The same from a session. @param leftOut told of each link, pipe or socket */
+export async function download(
+  files: CopyFiles,
+  session: Session,
+  from: string,
+  to: string,
+  leftOut: (path: string) => void,
+): Promise<void> {
   const kind = await remoteKind(session, from);
   if (kind === undefined) throw new CliError(`there is no file ${from} in the session`, { advice: "Check the path." });
   const isInto = to.endsWith("/") || (await files.kind(to)) === "Directory";
@@ -70,8 +94,10 @@ export async function download(files: CopyFiles, session: Session, from: string,
       const [below, here] = [posix.join(path, entry.name), join(at, entry.name)];
       if (entry.kind === "Directory") await copy(below, here);
       else if (entry.kind === "File") await files.write(here, session.readStream(below), entry.mode & 0o777);
+      else leftOut(below);
     }
   };
+  if (isInto) await files.makeDirectory(to);
   if (kind === "Directory") await copy(from, target);
-  else await files.write(target, session.readStream(from), 0o644);
+  else await files.write(target, session.readStream(from), await remoteMode(session, from));
 }

@@ -1,12 +1,12 @@
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { runtimes } from "#api/resources.ts";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { runs, runtimes } from "#api/resources.ts";
 import type { Environment } from "#cli/environment.ts";
 import { systemCopies } from "#cli/system/copy-files.ts";
 import { Capture } from "#cli/testing/capture.ts";
-import { bashRuntime, TestCluster } from "./support/cluster.ts";
+import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 import { krtHere } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
@@ -84,4 +84,59 @@ test("a shell has a terminal of the size of that in front of the person, and Ctr
 
 test("a shell without a terminal says what to use instead", async () => {
   expect(await krt(["shell"])).toMatchObject({ code: 2, err: expect.stringContaining("session exec") });
+});
+
+async function open(name: string): Promise<void> {
+  await krt(["start", "--name", name]);
+  onTestFinished(async () => void (await krt(["close", name])));
+}
+
+test("flags may stand between the name and the dashes, as for kubectl exec", async () => {
+  await open("flags");
+  expect(await krt(["exec", "flags", "--env", "A=1", "--", "sh", "-c", "echo $A $@", "sh", "--", "-i"])).toMatchObject({
+    code: 0,
+    out: "1 -- -i\n",
+  });
+  expect((await krt(["exec", "flags", "-n", "elsewhere", "--", "true"])).err).toContain("elsewhere");
+  expect(await krt(["exec", "flags", "--nope", "--", "true"])).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("--nope"),
+  });
+  expect(await krt(["exec", "flags", "--"])).toMatchObject({ code: 2 });
+});
+
+test("a copy keeps the mode of a single file, names what it leaves out, and what this machine refuses", async () => {
+  await open("copies");
+  await krt(["exec", "copies", "mkdir d; echo > d/tool; chmod 755 d/tool; ln -s tool d/link"]);
+  expect(await krt(["cp", "copies:d/tool", `${directory}/new/`])).toMatchObject({ code: 0 });
+  expect((await stat(`${directory}/new/tool`)).mode & 0o100).toBe(0o100);
+  expect(await krt(["cp", "copies:d", directory])).toMatchObject({
+    code: 0,
+    err: expect.stringContaining("d/link is left out"),
+  });
+  await symlink("nowhere", `${directory}/d/broken`);
+  expect(await krt(["cp", `${directory}/d`, "copies:up"])).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("d/broken"),
+  });
+  expect(await krt(["cp", "copies:d/tool", `${directory}/d/tool/below`])).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("ENOTDIR"),
+  });
+});
+
+test("Ctrl-C while a session waits for its Pod leaves none behind, and a task is not closed", async () => {
+  const { artifactStore: _, ...spec } = bashRuntime().spec;
+  await cluster.create(runtimes, { metadata: { name: "empty", namespace }, spec: { ...spec, replicas: 0 } });
+  await cluster.create(runs, {
+    metadata: { name: "task", namespace },
+    spec: { runtime: "empty", source: { inline: "true" } },
+  });
+  expect(await krt(["close", "--now", "task"])).toMatchObject({ code: 5, err: expect.stringContaining("no session") });
+  const keys = new AbortController();
+  const started = krt(["start", "--name", "waits", "-r", "empty"], { interrupted: keys.signal });
+  await cluster.until(runs, "waits", () => true);
+  keys.abort();
+  expect((await started).code).toBe(130);
+  expect((await cluster.finished("waits")).status?.phase).toBe("Cancelled");
 });

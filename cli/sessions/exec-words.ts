@@ -1,0 +1,20 @@
+import type { Command } from "commander";
+import { CliError } from "../errors.ts";
+
+/**
+ * The command among the words behind the name of a session. Flags up to `--` are ours, as for `kubectl exec`, and are added to the options
+ * of `exec`; from the first word of the command on, everything is the command's.
+ *
+ * @returns a text for the shell where it is a single word
+ * @throws CliError for a flag that is not known, or without a command
+ */
+export function commandIn(given: readonly string[], exec: Command): string | readonly string[] {
+  const advice = "Write krt session exec NAME [FLAGS] -- COMMAND.";
+  const dashes = given[0]?.startsWith("-") ? [...given, "--"].indexOf("--") : -1;
+  const { unknown, operands } = exec.parseOptions(given.slice(0, Math.max(0, dashes)));
+  const [stray] = [...unknown, ...operands];
+  if (stray !== undefined) throw new CliError(`${stray} is no flag of session exec`, { advice });
+  const [first, ...more] = given.slice(dashes + 1);
+  if (first === undefined) throw new CliError("there is no command", { advice });
+  return more.length === 0 ? first : [first, ...more];
+}
