@@ -197,3 +197,13 @@ test("a worker that is ready only after the pool was closed is ended", async () 
   await Promise.all([...calls, made.clock.elapse(0)]);
   expect(made.workers.map(({ ended }) => ended)).toEqual([true, true]);
 });
+
+test("a stream that nobody reads holds its place no longer than a call may take", async () => {
+  const made = await pool({}, (worker) => {
+    worker.call = async () => ({ answer: { contentType: "text/plain" }, free: new Promise(() => {}) });
+  });
+  await made.pool.call(call("a"));
+  expect(made.pool.busy).toBe(1);
+  await made.clock.elapse(1000);
+  expect(made.pool.busy).toBe(0);
+});

@@ -100,7 +100,7 @@ export class WorkerPool {
     try {
       taken = await this.#worker(late.promise);
       const { answer, free } = await Promise.race([taken.worker.call(call), late.promise]);
-      void this.#release(taken, free, cancelTimer);
+      this.#release(taken, free, late.promise, cancelTimer);
       return answer;
     } catch (error) {
       cancelTimer();
@@ -136,11 +136,18 @@ export class WorkerPool {
     return work;
   }
 
-  async #release(taken: StartedWorker, free: Promise<void>, cancelTimer: Cancel): Promise<void> {
-    await free;
-    cancelTimer();
-    this.#count(-1);
-    this.#giveBack(taken);
+  /** Also when it is late: a reader that stands still would never find out that its worker was ended. */
+  #release(taken: StartedWorker, free: Promise<void>, late: Promise<never>, cancelTimer: Cancel): void {
+    let isReleased = false;
+    const release = () => {
+      if (isReleased) return;
+      isReleased = true;
+      cancelTimer();
+      this.#count(-1);
+      this.#giveBack(taken);
+    };
+    void free.then(release);
+    late.catch(release);
   }
 
   async #worker(late: Promise<never>): Promise<StartedWorker> {

@@ -249,3 +249,71 @@ test("a program that does not know the secret of a worker is sent away", async (
   expect(await Promise.race([expected.connected, "nobody"])).toBe("nobody");
   expected.forget();
 });
+
+async function loaded(started: Promise<Worker>): Promise<Worker> {
+  const worker = await started;
+  await worker.ready();
+  return worker;
+}
+
+test("bash: strict mode and variables of the file are the function's, and do not disturb its worker", async () => {
+  const head = "set -euo pipefail; IFS=$'\\n\\t'; id=1 input=2 mark=3 file=4 function=5";
+  const worker = await loaded(bash(`${head}\nhandle() { (exit "$(cat)"); echo "$id$input$mark$file$function"; }`));
+  expect(await failure(call(worker, "3"))).toMatchObject({
+    reason: "HandlerFailed",
+    message: expect.stringContaining("exit code 3"),
+  });
+  expect((await call(worker, "0")).text).toBe("12345\n");
+});
+
+test.each([
+  ["Node", () => node('export function* handle(n) { yield "x".repeat(n); }')],
+  ["Python", () => python('def handle(n):\n  yield "x" * n')],
+])(
+  "%s: after an item that is too large the next call is answered, also one with a byte order mark",
+  async (_, start) => {
+    const worker = await loaded(start());
+    expect(await failure(call(worker, "200000"))).toMatchObject({ reason: "AnswerTooLarge" });
+    expect((await call(worker, "\uFEFF1")).text).toEqual(['"x"']);
+  },
+);
+
+test.each([
+  ["return 2.0 ** 9999", "OverflowError"],
+  ['return float("nan")', "JSON"],
+  ["return context.response(status=42)", "status 42"],
+  ['return context.response(headers={"x-a": "1\\n2"})', "x-a"],
+  ['return context.response(headers={"a b": "1"})', "a b"],
+  ['return context.response(content_type="€")', "content-type"],
+])("Python: a handler that does `%s` has failed, and is told why", async (line, why) => {
+  const worker = await loaded(python(`def handle(event, context):\n  ${line}`));
+  expect(await failure(call(worker))).toMatchObject({ reason: "HandlerFailed", message: expect.stringContaining(why) });
+});
+
+const headers =
+  '{"Content-Type": "text/html", "Content-Length": "1", "Transfer-Encoding": "chunked", "Kruntimes-Failure": "x", "X-Mine": "1"}';
+
+test.each([
+  ["Python", () => python(`def handle(event, context):\n  return context.response("<p>", 201, ${headers})`)],
+  [
+    "Node",
+    () =>
+      node(
+        `export const handle = (_, { Response }) => new Response("<p>", { status: 201, headers: new Headers(${headers}) });`,
+      ),
+  ],
+  [
+    "the Response of fetch",
+    () => node(`export const handle = () => new Response("<p>", { status: 201, headers: ${headers} });`),
+  ],
+])(
+  "%s: a header tells the type of the answer; its length and the marks of the platform are not the handler's",
+  async (_, start) => {
+    expect(await call(await loaded(start()))).toEqual({
+      status: 201,
+      contentType: "text/html",
+      headers: { "x-mine": "1" },
+      text: "<p>",
+    });
+  },
+);

@@ -1,3 +1,4 @@
+import { answerHead } from "./answer-head.ts";
 import { CallFailedError, type FunctionAnswer, type FunctionCall } from "./call.ts";
 import { encodeFrame, type Frame, FrameReader } from "./frames.ts";
 import type { Worker, WorkerConnection } from "./worker.ts";
@@ -87,17 +88,8 @@ export class WorkerLink implements Worker {
     this.#note(first);
     const contentType = textIn(first.head, "contentType") ?? bytesType;
     switch (first.head.type) {
-      case "answer": {
-        const status = first.head.status;
-        const headers = headersIn(first.head.headers);
-        const answer = {
-          contentType,
-          ...(isStatus(status) && { status }),
-          ...(headers !== undefined && { headers }),
-          body: first.body,
-        };
-        return { answer, free: Promise.resolve() };
-      }
+      case "answer":
+        return { answer: { ...answerHead(first.head, contentType), body: first.body }, free: Promise.resolve() };
       case "chunk": {
         const free = Promise.withResolvers<void>();
         return { answer: { contentType, chunks: this.#chunks(first, free.resolve) }, free: free.promise };
@@ -170,11 +162,3 @@ const textIn = (head: Frame["head"], key: string): string | undefined => {
   const value = head[key];
   return typeof value === "string" ? value : undefined;
 };
-
-const isStatus = (value: unknown): value is number =>
-  Number.isInteger(value) && Number(value) >= 200 && Number(value) <= 599;
-
-function headersIn(value: unknown): Record<string, string> | undefined {
-  if (typeof value !== "object" || value === null) return undefined;
-  return Object.fromEntries(Object.entries(value).map(([name, text]) => [name, String(text)]));
-}

@@ -13,8 +13,8 @@ class Response {
   constructor(body = null, { status = 200, headers = {}, contentType } = {}) {
     this.body = body;
     this.status = status;
-    this.headers = headers;
-    this.contentType = contentType;
+    this.headers = Symbol.iterator in headers ? Object.fromEntries(headers) : headers;
+    this.contentType = contentType ?? Object.entries(this.headers).find(([name]) => /^content-type$/i.test(name))?.[1];
   }
 }
 
@@ -66,7 +66,7 @@ function encode(value) {
 function decode(contentType = "application/json", body) {
   const kind = contentType.split(";")[0].trim().toLowerCase();
   if (kind === "application/json" || kind.endsWith("+json")) {
-    return body.length === 0 ? null : JSON.parse(body.toString("utf8"));
+    return body.length === 0 ? null : JSON.parse(body.toString("utf8").replace(/^\uFEFF/, ""));
   }
   return kind.startsWith("text/") ? body.toString("utf8") : Buffer.from(body);
 }
@@ -108,6 +108,8 @@ async function call(handler, head, body) {
       Response,
     });
     if (typeof result?.then === "function") result = await result;
+    // By its tag: to name the global would load all of fetch into each worker.
+    if (result?.[Symbol.toStringTag] === "Response") result = await fromFetch(result);
     const isStream = typeof result === "object" && result !== null && typeof result.next === "function";
     if (isStream && (result[Symbol.asyncIterator] || result[Symbol.iterator])) {
       await stream(result);
@@ -129,14 +131,21 @@ async function call(handler, head, body) {
   }
 }
 
+async function fromFetch(response) {
+  const own = new Response(Buffer.from(await response.arrayBuffer()), response);
+  // What was fetched is decoded already.
+  if (response.url !== "") delete own.headers["content-encoding"];
+  return own;
+}
+
 async function stream(items) {
   for await (const item of items) {
     const [contentType, data] = encode(item);
+    send({ type: "chunk", contentType }, checked(data));
     const whenCalled = take;
     const wish = new Promise((answered) => {
       take = answered;
     });
-    send({ type: "chunk", contentType }, checked(data));
     const { type } = await wish;
     take = whenCalled;
     if (type === "stop") break;

@@ -45,8 +45,12 @@ class Response:
     def __init__(self, body=None, status=200, headers=None, content_type=None):
         self.body = body
         self.status = status
-        self.headers = headers or {}
-        self.content_type = content_type
+        self.headers = {str(name).lower(): value for name, value in (headers or {}).items()}
+        self.content_type = content_type or self.headers.get("content-type")
+
+
+class TooLarge(Exception):
+    pass
 
 
 class Context:
@@ -68,7 +72,7 @@ def encode(value):
     """Bytes go as they are, everything else as JSON."""
     if isinstance(value, (bytes, bytearray, memoryview)):
         return "application/octet-stream", bytes(value)
-    return "application/json", json.dumps(value, separators=(",", ":"), ensure_ascii=False).encode()
+    return "application/json", json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False).encode()
 
 
 def decode(content_type, body):
@@ -140,7 +144,7 @@ class Worker:
 
     def check(self, body):
         if len(body) > self.limit:
-            raise OverflowError(f"the handler answered with {len(body)} bytes")
+            raise TooLarge(f"the handler answered with {len(body)} bytes")
         return body
 
     def call(self, head, body):
@@ -168,7 +172,7 @@ class Worker:
             self.check(data)
             answer["contentType"] = content_type
             answer["memory"] = self.memory()
-        except OverflowError as error:
+        except TooLarge as error:
             return self.fail("AnswerTooLarge", str(error))
         except Exception as error:
             return self.fail("HandlerFailed", describe(error), trace_of(error))
@@ -185,7 +189,7 @@ class Worker:
                 if head["type"] == "stop":
                     items.close() if inspect.isgenerator(items) else self.run(items.aclose())
                     break
-        except OverflowError as error:
+        except TooLarge as error:
             return self.fail("AnswerTooLarge", str(error))
         except Exception as error:
             return self.fail("HandlerFailed", describe(error), trace_of(error))
@@ -208,7 +212,7 @@ def main():
     try:
         handler = load(name)
     except (Exception, SystemExit) as error:
-        message = f"the handler {name} cannot be loaded: {describe(error)}"
+        message = f"the handler {name} cannot be loaded: {describe(error)}"[:4000]
         connection.send({"type": "error", "reason": "HandlerFailed", "message": message, "trace": trace_of(error)})
         return
     worker = Worker(connection, handler, worker["maxAnswerBytes"])

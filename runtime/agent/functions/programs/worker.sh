@@ -2,22 +2,26 @@
 #
 # Usage: worker.sh FILE FUNCTION. A line is: MARK ID INPUT, where INPUT is the path of a file. The function's output follows, and
 # then a line with the mark and the exit code. What the function changes in the shell is gone after the call.
-file=$1
-function=$2
+# The file is loaded into this shell: so our variables have a prefix, and nothing here counts on its IFS or its options.
+__krt_file=$1
+__krt_function=$2
 set --
 exec 3>&1 1>&2
-cd "$(dirname "$file")" || exit
+cd "$(dirname "$__krt_file")" || exit
 # shellcheck disable=SC1090
-source "./$(basename "$file")" </dev/null || { echo "$file ended with exit code $?" >&3; exit 0; }
-if ! declare -F "$function" >/dev/null; then
-  echo "$file has no function $function" >&3
+source "./$(basename "$__krt_file")" </dev/null || { echo "$__krt_file ended with exit code $?" >&3; exit 0; }
+__krt_options=$-
+set +e
+if ! declare -F "$__krt_function" >/dev/null; then
+  echo "$__krt_file has no function $__krt_function" >&3
   exit 0
 fi
 echo ready >&3
-while read -r mark id input; do
+while IFS=' ' read -r __krt_mark __krt_id __krt_input; do
   (
-    export KRUNTIME_CALL_ID=$id
-    "$function" <"$input" >&3 3>&-
+    [[ $__krt_options != *e* ]] || set -e
+    export KRUNTIME_CALL_ID=$__krt_id
+    "$__krt_function" <"$__krt_input" >&3 3>&-
   )
-  printf '\n%s %d\n' "$mark" "$?" >&3
+  printf '\n%s %d\n' "$__krt_mark" "$?" >&3
 done
