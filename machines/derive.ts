@@ -39,12 +39,9 @@ export function mustStartAnother(steps: readonly StepStatus[]): boolean {
   return !steps.some(isActive) && steps.some((step) => step.phase === "Waiting");
 }
 
-/** Whether no step has ended that could have left files. */
-export function noStepEnded(steps: readonly Pick<StepStatus, "phase" | "steps">[]): boolean {
-  return steps.every(
-    (step) =>
-      step.phase === "Skipped" || (!hasEnded(step.phase) && (step.steps === undefined || noStepEnded(step.steps))),
-  );
+/** Whether no step has ended that could have left files: one that never had a Run, such as a gate, has left none. */
+export function noStepEnded(steps: readonly Pick<StepStatus, "phase" | "steps" | "runName">[]): boolean {
+  return steps.every((step) => (step.runName === undefined || !hasEnded(step.phase)) && noStepEnded(step.steps ?? []));
 }
 
 /** Whether a run that was stopped has jobs that were not asked to end: they clean up, or will. */

@@ -920,3 +920,30 @@ test("a job that must end does not wait for a Run that cannot be created", () =>
   expect(world.run.status).toMatchObject({ phase: "Failed", reason: "TimedOut" });
   expect(world.phases()).toBe("Failed, a Cancelled(Cancelled Skipped)");
 });
+
+test("a step whose Run was ordered and never created does not wait for a Runtime that took the files along", () => {
+  const world = new World({ a: job([step("one"), step("two")]) });
+  world.pass();
+  world.crashBeforeEffects = true;
+  world.succeeds("a/one");
+  world.runtimes.clear();
+  world.workspaceBecomes("a", lost);
+  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+});
+
+test.each(["while it waits", "after it", "before the next Run is created"])(
+  "a gate leaves no files: a workspace that is lost %s is replaced for the first script",
+  (when) => {
+    const world = new World({ a: job([{ name: "ask", suspend: { duration: "1h" } }, step("one")]) });
+    world.pass();
+    const [first] = world.workspaces.keys();
+    if (when === "while it waits") world.workspaceBecomes("a", lost);
+    world.now += 3_600_000;
+    world.crashBeforeEffects = when === "before the next Run is created";
+    world.pass();
+    world.crashBeforeEffects = false;
+    if (when !== "while it waits") world.workspaceBecomes("a", lost);
+    expect(world.phases()).toBe("Running, a Running(Succeeded Running)");
+    expect(world.child("a/one").spec.workspace?.name).not.toBe(first);
+  },
+);

@@ -1,7 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
-import { isActive, isBad, mustStartAnother } from "#machines/derive.ts";
+import { isActive, mustStartAnother, noStepEnded } from "#machines/derive.ts";
 import type { JobEvent } from "#machines/job.ts";
 import { isCancelReason } from "#machines/job-status.ts";
 import { cannotStartReasons, skipReasons } from "#machines/step-status.ts";
@@ -187,7 +187,7 @@ function observeLossAtGate(context: JobContext, job: JobStatus): JobEvent | unde
 /** Whether a step of this attempt has been claimed by a Pod: then there may be files that would be missed. */
 function wasUsed(context: JobContext, step: Pick<StepStatus, "phase" | "runName" | "steps">): boolean {
   if (step.steps?.some((inner) => wasUsed(context, inner))) return true;
-  if (step.steps === undefined && (step.phase === "Succeeded" || isBad(step) || step.phase === "Failed")) return true;
+  if (!noStepEnded([step])) return true;
   const found = context.seen.runs.get(step.runName ?? "");
   return isActive(step) && found?.kind === "ours" && !neverClaimed(found.object);
 }

@@ -63,7 +63,15 @@ export function observeRun(input: StepContext, step: StepStatus): StepEvent | un
   if (found.kind !== "ours") {
     const child = { kind: "Run", name, isTaken: found.kind === "foreign", isStopping: step.phase === "Stopping" };
     const cancel = isEnding ? ({ type: "CANCEL" } as const) : undefined;
-    return observeAbsence(context, { ...child, nextName: () => ({ runName: nextName() }), cancel }, input.budget);
+    const event = observeAbsence(
+      context,
+      { ...child, nextName: () => ({ runName: nextName() }), cancel },
+      input.budget,
+    );
+    // It is not created for files that are gone: their Runtime may be, too, and would be waited for in vain.
+    const isDue = event?.type === "CHILD_MISSING" && !child.isStopping && step.startTime === undefined;
+    const missed = isDue && !noStepEnded(job.steps ?? []) ? lostFiles(context, job) : undefined;
+    return missed === undefined ? event : observeLostFiles(job, missed, nextName, now);
   }
   const run = found.object;
   const ended = observeEnd(run, input);
