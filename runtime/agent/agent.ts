@@ -112,6 +112,8 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
   });
   const ender = createBackgroundEnder(deps, workspaces);
   let caughtUp = false;
+  /** While programs without a Run are being ended. */
+  let endingStrays: Promise<void> | undefined;
   let draining = false;
   let ready = false;
   let drained: (() => void) | undefined;
@@ -194,6 +196,8 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
 
   /** The boot id is read before the claim: if the executor restarts in between, the attempt is not started there. */
   async function admit(runner: AttemptRunner): Promise<void> {
+    // Nobody knows any more how much room they had asked for.
+    if (endingStrays !== undefined) await endingStrays;
     try {
       const { healthy, message, bootId } = await executor.health(life.signal);
       if (healthy) runner.admit(bootId);
@@ -218,10 +222,11 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     const strays = [...known.values()].map(({ runUid, attempt }) => endStray({ runUid, attempt }));
     keeper?.keepLeft(({ runUid, attempt }) => runners.get(runUid)?.id.attempt === attempt, life.signal);
     // With its Run the knowledge has gone in which directory a program works, so none is removed before all have ended.
-    void Promise.all(strays).then(() => {
+    endingStrays = Promise.all(strays).then(() => {
+      endingStrays = undefined;
       if (life.signal.aborted) return;
       cleaner.start(life.signal);
-      return removeStrayFiles(deps, (uid) => runners.has(uid), life.signal);
+      void removeStrayFiles(deps, (uid) => runners.has(uid), life.signal);
     });
   }
 

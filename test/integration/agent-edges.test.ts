@@ -550,3 +550,23 @@ test("a claim that comes too late does not take that of another Pod for its own"
   await world.until(() => asked.includes("api.request GET"));
   expect([asked.includes("executor.execute"), world.agent?.activeRuns]).toEqual([false, 0]);
 });
+
+test("the program of a Run that was deleted while no agent was there holds its room until it has ended", async () => {
+  start();
+  world.programs.set("a", () => ({ durationMs: 600_000 }));
+  const all = await world.createRun("a", { resources: { requests: { runs: 4 } } });
+  await world.assign("a");
+  await world.until(() => world.executor.running.length === 1);
+  world.crash();
+  await world.client.of(runs).delete(all.metadata);
+  await world.createRun("b");
+  await world.assign("b");
+  const beside: number[] = [];
+  world.hold = (point) => {
+    if (point === "executor.execute") beside.push(world.executor.running.length);
+    return point === "executor.cancel" ? sleep(world.clock, 3000) : undefined;
+  };
+  world.start();
+  expect(await world.untilOver("b")).toMatchObject({ phase: "Succeeded" });
+  expect(beside).toEqual([0]);
+});

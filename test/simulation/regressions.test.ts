@@ -18,6 +18,13 @@ test.each(Object.entries(seeds))("%s", async (_, seed) => {
   if (result.violations.length > 0) expect.fail(await explainFailure(result, { seed }));
 });
 
+test.each([
+  ["a Run comes while the program of a deleted one is still being ended", 11531],
+  ["a Runtime is deleted between the order of a step and the creation of its Run", 13257],
+])("in a short world, %s", async (_, seed) => {
+  expect((await simulate({ seed, seconds: 50 })).violations).toEqual([]);
+});
+
 test("a world that is over is garbage, or no thread would get through thousands", async () => {
   const count = () => queryObjects(World, { format: "count" });
   const before = count();
