@@ -68,6 +68,8 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
     forceCloseConnections: true,
     bodyLimit: maxBodyBytes,
     exposeHeadRoutes: false,
+    // The longest name of an object; the default is 100.
+    routerOptions: { maxParamLength: 253 },
     keepAliveTimeout: keepAliveMs,
     requestTimeout: patience.requestTimeout,
     https: tls === undefined ? null : { ...patience, ...contextOf(tls) },

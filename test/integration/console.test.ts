@@ -44,7 +44,12 @@ test("every view of the page is served to everybody, and what is in the cluster 
   );
   const [script = ""] = /\/assets\/main-[^"]+/.exec(view.body) ?? [];
   expect((await stranger.send("GET", script)).headers.get("cache-control")).toContain("immutable");
-  for (const path of ["/api/session", "/api/plan/default/x", "/api/rights/default", "/api/yaml/runs/default/x"]) {
+  for (const path of [
+    "/api/session",
+    "/api/plan/default/x",
+    "/api/rights/default",
+    `/api/yaml/runs/default/${"x".repeat(253)}`,
+  ]) {
     expect(await stranger.send("GET", path)).toMatchObject({ code: 401, body: { message: "you are not logged in" } });
   }
   expect(await stranger.logIn("wrong")).toBe(401);

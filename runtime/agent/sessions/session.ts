@@ -178,7 +178,9 @@ export class Session implements Service {
         attached.set(id, reading);
         const { after = 0 } = message;
         if (after > 0) operation.acknowledge(after);
-        void this.#deliver(operation, after, say, AbortSignal.any([reading.signal, left])).catch(() => {}); // the client is gone
+        void this.#deliver(operation, after, say, AbortSignal.any([reading.signal, left]))
+          .catch(() => {}) // the client is gone
+          .then(() => attached.get(id) === reading && attached.delete(id));
         return;
       }
       case "acknowledge":
