@@ -89,3 +89,19 @@ test("an agent that is silent is given up", async () => {
   const { open, clock } = await agents(() => clock.advance(15_000));
   await expect(open()).rejects.toThrow("the store does not answer");
 });
+
+test("a log of many windows is read backwards whole", async () => {
+  const texts = Array.from({ length: 700 }, (_, n) => `${n}`.padEnd(8000));
+  const stored = gzipSync(texts.map((text) => record("u", text)).join(""));
+  const log = (await (await agents((response) => response.end(stored))).open()) ?? expect.unreachable();
+  const lines = (await Array.fromAsync((await log.newest("u", 0)).batches)).toReversed().flat();
+  expect(messages(lines).map(Number)).toEqual([...texts, ...texts].map(Number));
+});
+
+test.each([
+  ["no gzip", Buffer.from("plain")],
+  ["a line without an end", gzipSync(Buffer.alloc(4_000_000))],
+])("%s in the store is told, and not read on", async (_, stored) => {
+  const log = (await (await agents((response) => response.end(stored))).open()) ?? expect.unreachable();
+  await expect(forwards(log)).rejects.toThrow("the kept log of attempt 2 cannot be read");
+});

@@ -1,9 +1,11 @@
 import { once } from "node:events";
 import { get } from "node:https";
+import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { systemClock } from "#kube/system.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { memoryLogger } from "#kube/testing/memory-logger.ts";
+import { ArtifactMissingError } from "#stores/port.ts";
 import { serveServices } from "./service-port.ts";
 
 test("a caller whose key cannot be looked up loses the connection, and the log says why", async () => {
@@ -22,4 +24,32 @@ test("a caller whose key cannot be looked up loses the connection, and the log s
   });
   await expect(once(asked, "response")).rejects.toThrow();
   expect(logger.lines).toContainEqual({ level: "warn", message: "the key of a caller cannot be looked up", error });
+});
+
+test.each([
+  ["gateway", { call: 409, session: 409, "logs/1": 403 }],
+  ["run-extension-api", { call: 403, session: 409, "logs/1": 200, "logs/2": 404, "logs/3": 503, "logs/0": 403 }],
+] as const)("the %s is served what it needs, and no more", async (caller, codes) => {
+  const pair = makeCertificate("localhost");
+  const keeper = {
+    async open({ attempt }: { readonly attempt: number }) {
+      if (attempt > 1) throw attempt === 2 ? new ArtifactMissingError("none") : new Error("down");
+      return { async *read() {}, async close() {} };
+    },
+  };
+  const address = { host: "127.0.0.1", port: 0, pair, identify: async () => caller };
+  const port = await serveServices(address, {
+    clock: systemClock,
+    logger: memoryLogger(),
+    find: () => undefined,
+    keeper,
+  });
+  onTestFinished(() => port.close());
+  const tls = { agent: false, ca: pair.cert, servername: "localhost", cert: pair.cert, key: pair.key };
+  for (const [path, code] of Object.entries(codes)) {
+    const headers = path === "session" ? { connection: "Upgrade", upgrade: "websocket" } : {};
+    const [response] = await once(get(`${port.endpoint.url}/runs/u/${path}`, { ...tls, headers }), "response");
+    await text(response);
+    expect(response.statusCode, path).toBe(code);
+  }
 });

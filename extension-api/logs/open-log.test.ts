@@ -1,0 +1,52 @@
+import { expect, test } from "vitest";
+import { openLog } from "./open-log.ts";
+import { type AgentLog, LogUnavailableError, PodGoneError } from "./ports.ts";
+import type { RunView } from "./view.ts";
+
+const gone = new PodGoneError("p");
+const down = new LogUnavailableError("down");
+const bug = new TypeError("bug");
+const segment = { pod: "p", podUid: "u", from: 1, to: 1, assigned: true, startedMs: 10, endedMs: 20 };
+
+/** `pod`: when its log begins. `kept`: whether the store has a copy. */
+test.each([
+  { pod: 10, kept: true, read: "pod" },
+  { pod: 11, kept: true, read: "kept" },
+  { pod: undefined, kept: true, read: "kept" },
+  { pod: 11, kept: true, isOpen: true, read: "pod" },
+  { pod: 11, kept: false, read: "pod" },
+  { pod: 11, kept: down, read: "pod" },
+  { pod: gone, kept: true, read: "kept" },
+  { pod: down, kept: true, read: "kept" },
+  { pod: bug, kept: true, read: bug },
+  { pod: gone, kept: false, read: gone },
+  { pod: gone, kept: down, read: gone },
+  { pod: gone, kept: down, required: true, read: down },
+])(
+  "the log that has most is read, and no other stays open (%#)",
+  async ({ pod, kept, read, isOpen = false, required = false }) => {
+    const open = new Set<string>();
+    async function logOf(podUid: string, state: unknown) {
+      if (state instanceof Error) throw state;
+      open.add(podUid);
+      return {
+        podUid,
+        beginsMs: async () => state,
+        close: async () => void open.delete(podUid),
+      } as unknown as AgentLog;
+    }
+    const sources = {
+      logs: { open: () => logOf("pod", pod) },
+      kept: { open: async () => (kept ? logOf("kept", kept) : undefined) },
+    };
+    const view = { isOpen: () => isOpen } as unknown as RunView;
+    const opened = openLog(sources, view, { ...segment, required }, false, new AbortController().signal);
+    expect(
+      await opened.then(
+        ({ podUid }) => podUid,
+        (error) => error,
+      ),
+    ).toBe(read);
+    expect([...open]).toEqual(read instanceof Error ? [] : [read]);
+  },
+);

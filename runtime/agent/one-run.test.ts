@@ -1,0 +1,14 @@
+import { mkdtempDisposable } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { expect, test } from "vitest";
+import { oneRun } from "./one-run.ts";
+
+test("a Pod takes one assignment in its life, and none that it cannot remember", async () => {
+  await using directory = await mkdtempDisposable(`${tmpdir()}/one-run-`);
+  const first = oneRun(`${directory.path}/run`);
+  expect([first.isTaken, first.take("a/1"), first.isTaken, first.take("b/1")]).toEqual([false, true, true, false]);
+  const restarted = oneRun(`${directory.path}/run`);
+  expect([restarted.isTaken, restarted.take("a/2"), restarted.take("a/1")]).toEqual([true, false, true]);
+  const broken = oneRun(`${directory.path}/missing/run`);
+  expect([broken.take("a/1"), broken.isTaken]).toEqual([false, true]);
+});

@@ -1,0 +1,41 @@
+import { beforeEach, expect, test } from "vitest";
+import { AgentWorld } from "./support/agent-world.ts";
+
+let world: AgentWorld;
+beforeEach(async () => {
+  world = new AgentWorld();
+  await world.createWorkspace("ws");
+  world.references.put("Secret", "of-job", { token: "from-the-secret" });
+  return () => world.api.close();
+});
+
+/** The log of a step that prints so, under an agent of its own. */
+async function logOf(name: string, ...printed: string[]): Promise<string[]> {
+  world.programs.set(name, () => ({
+    durationMs: 100,
+    output: printed.map((data, atMs) => ({ data: `${data}\n`, atMs })),
+  }));
+  const { metadata } = await world.createRun(name, {
+    workspace: { name: "ws" },
+    mode: { task: { shared: { maskedSecret: "of-job" } } },
+  });
+  world.start();
+  await world.assign(name);
+  await world.untilOver(name);
+  world.crash();
+  return world.sink.records.filter(({ run, last }) => run === metadata.uid && !last).map(({ message }) => message);
+}
+
+test("what a step names, line by line, and the Secret of the job are masked in it and in the next one", async () => {
+  const all = "first-line second-line from-the-secret plain";
+  const command = "::add-mask::first-line%0D%0Asecond-line";
+  expect((await logOf("one", command, command, all)).at(-1)).toBe("*** *** *** plain");
+  expect(await logOf("two", all)).toEqual(["*** *** *** plain"]);
+});
+
+test.each([
+  ["many", Array.from({ length: 1025 }, (_, n) => `::add-mask::value-${n}`).join("\n")],
+  ["large", [..."abcdef"].map((letter) => `::add-mask::${letter.repeat(50_000)}`).join("\n")],
+])("after masks that are too %s nothing more is shown", async (_, commands) => {
+  expect((await logOf("one", commands, "later")).at(-1)).toContain("more than can be masked");
+});
