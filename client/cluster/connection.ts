@@ -89,7 +89,12 @@ export function openConnection(choice: ClusterChoice, around: Surroundings): Con
     server: access.server,
     namespace: access.namespace,
     gateway() {
-      gateway ??= findGateway(client).then((place) => new Gateway(place, access.credentials, systemClock));
+      gateway ??= findGateway(client)
+        .then((place) => new Gateway(place, access.credentials, systemClock))
+        .catch((error: unknown) => {
+          gateway = undefined;
+          throw error;
+        });
       return gateway;
     },
     async close() {

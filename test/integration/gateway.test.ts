@@ -9,7 +9,7 @@ import { gatewayAddress } from "#api/gateway-api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { sessionProtocol } from "#api/session-api.ts";
-import { connectGateway } from "#client/index.ts";
+import { connect, connectGateway } from "#client/index.ts";
 import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 
@@ -254,4 +254,13 @@ test("a spec may begin with a byte order mark; who waits for a task that is dele
   await expect.poll(find).toHaveLength(1);
   for (const { metadata } of await find()) await cluster.client.of(runs).delete(metadata);
   expect((await waiting).json()).toMatchObject({ code: 404, reason: "NotFound" });
+});
+
+test("a program that did not find the gateway once looks for it again", async () => {
+  await using user = await connect({ kubeconfig: `${cluster.directory}/kubeconfig` });
+  const tell = (url: string | null) => cluster.client.of(configMaps).patch(gatewayAddress, { data: { url } });
+  await tell(null);
+  await expect(user.callFunction("echo", 1)).rejects.toThrow("no Runtime Gateway");
+  await tell(address.url);
+  expect(await user.callFunction("echo", 1)).toBe(1);
 });
