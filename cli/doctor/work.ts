@@ -6,7 +6,6 @@ import { runs, runtimes } from "#api/resources.ts";
 import { conditionOf, secrets } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { pathOf } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { broken, type Check, type Finding, fine, orFine, type Patient, read, warning } from "./finding.ts";
 
@@ -30,15 +29,9 @@ export const webhook: Check = async ({ client, namespace }) => {
     source: { inline: "true" },
     env: [{ name: "KRUNTIME_OUTPUTS", value: "reserved" }],
   };
-  const body = { apiVersion, kind: runs.kind, metadata: { generateName: "doctor-" }, spec };
   const advice = "The webhook has to be ready, with its certificate, and port 9443 of its Pods open to the API server.";
   try {
-    await client.transport.request({
-      method: "POST",
-      path: pathOf(runs, { namespace }),
-      query: { dryRun: "All" },
-      body,
-    });
+    await client.of(runs).create({ metadata: { generateName: "doctor-", namespace }, spec }, { dryRun: "All" });
     return [broken("a wrong Run would be admitted", advice)];
   } catch (error) {
     if (!(error instanceof StatusError) || (error.code !== 422 && error.code < 500)) throw error;
