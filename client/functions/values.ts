@@ -18,9 +18,15 @@ export class FunctionAnswerError extends Error {
 
 const isBytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array;
 
+function jsonOf(input: unknown): Buffer {
+  const text: string | undefined = input === undefined ? "" : JSON.stringify(input);
+  if (text === undefined) throw new TypeError(`a ${typeof input} cannot be sent as JSON`);
+  return Buffer.from(text);
+}
+
 async function send(gateway: Pick<Gateway, "send">, target: Target, input: unknown, options: CallOptions) {
   const { contentType = isBytes(input) ? "application/octet-stream" : "application/json" } = options;
-  const bytes = isBytes(input) ? input : Buffer.from(JSON.stringify(input) ?? "");
+  const bytes = isBytes(input) ? input : jsonOf(input);
   const answer = await callFunction(gateway, target, bytes, { ...options, contentType });
   if (answer.code >= 400) throw new FunctionAnswerError(target.name, answer.code, await readValue(answer));
   return answer;

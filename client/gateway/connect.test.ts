@@ -104,3 +104,9 @@ test("a session that never opens says why, and is not left behind", async () => 
   await expect(client.openSession({ runtime: "bash" })).rejects.toThrow("session a is Failed: no source");
   expect(said(asked)).toEqual(["POST /sessions", "GET /sessions/a?wait=30s", "DELETE /tasks/a"]);
 });
+
+test("a value that JSON cannot say is not sent as an empty body", async () => {
+  const { client, asked } = await serve(ofFunction(200, "text/plain", ""));
+  await expect(client.callFunction("f", () => 1)).rejects.toThrow("a function cannot be sent as JSON");
+  expect(asked).toEqual([]);
+});
