@@ -214,3 +214,12 @@ test("the session keeps nothing of a file whose reader has left", async () => {
   await stage.clock.elapse(1000);
   expect(await line.list()).toEqual([]);
 });
+
+test("a command that is aborted before it could be sent never begins", async () => {
+  const leaving = new AbortController();
+  cut();
+  const { result } = sandbox().spawn(shell({ durationMs: 1 }), { signal: leaving.signal });
+  leaving.abort(new Error("enough"));
+  expect(await after(10_000, result)).toBe("enough");
+  expect([stage.started, line.running]).toEqual([[], []]);
+});

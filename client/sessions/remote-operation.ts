@@ -49,7 +49,9 @@ export class RemoteOperation {
 
   /** Begins it, or goes on with it on a new connection. */
   begin(): void {
-    const { id, content } = this;
+    const { id } = this;
+    // What was given up must not begin after all, should the server never have heard of it.
+    const content = this.#isAbandoned ? undefined : this.content;
     const after = this.#received > 0 ? { after: this.#received } : {};
     this.#send(
       content === undefined ? { type: "attach", id, ...after } : { type: "send", id, operation: content, ...after },
