@@ -13,7 +13,7 @@ import type { Reason } from "#api/reasons.ts";
 import { timestamp } from "#api/time.ts";
 import { isActive, isBad } from "./derive.ts";
 import { step } from "./lib/settle.ts";
-import { clip, firstLine } from "./lib/text.ts";
+import { clip, firstLine, notSucceeded } from "./lib/text.ts";
 import { newStep, restoreStep, stepMachine, stepStatus } from "./step.ts";
 import { cannotStartReasons, type SkipReason, skipReasons } from "./step-status.ts";
 
@@ -156,11 +156,7 @@ export function formerInstances(
 /** How the attempt ended whose steps have all ended, one of them badly. */
 export function causeOf(steps: readonly StepStatus[]): { reason: SkipReason; message: string } {
   const bad = steps.find(isBad);
-  const cause = [bad?.reason, bad?.message && firstLine(bad.message)].filter(Boolean).join(": ");
-  return {
-    reason: reasonOf(bad?.reason),
-    message: `step ${bad?.name} did not succeed${cause === "" ? "" : ` (${cause})`}`,
-  };
+  return { reason: reasonOf(bad?.reason), message: notSucceeded(`step ${bad?.name}`, bad ?? {}) };
 }
 
 /** Whether taking the steps over would change anything. */

@@ -10,7 +10,7 @@ import { isBad, progressOf } from "./derive.ts";
 import { jobMachine, jobStatus, newJob, restoreJob } from "./job.ts";
 import { type CancelReason, cancelReasons } from "./job-status.ts";
 import { step } from "./lib/settle.ts";
-import { clip, firstLine } from "./lib/text.ts";
+import { clip, notSucceeded } from "./lib/text.ts";
 import { cannotStartReasons } from "./step-status.ts";
 
 /** A WorkflowRun's status without its phase. */
@@ -95,8 +95,7 @@ export function whyBad(
 ): { readonly reason: Reason; readonly message: string } | undefined {
   const [id, job] = firstBad(jobs) ?? [];
   if (job === undefined) return undefined;
-  const cause = [job.reason, job.message && firstLine(job.message)].filter(Boolean).join(": ");
-  return { reason: reasonOf(job.reason), message: `job ${id} did not succeed${cause === "" ? "" : ` (${cause})`}` };
+  return { reason: reasonOf(job.reason), message: notSucceeded(`job ${id}`, job) };
 }
 
 /** Asked to end: says why while it does. */

@@ -4,7 +4,7 @@ import { systemClock } from "#kube/system-clock.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { type ExecutionId, ExecutorUnavailableError, executionKey } from "#runtime/executor-client.ts";
-import { describeExecutorContract } from "#runtime/executor-contract.ts";
+import { describeExecutorContract } from "#runtime/testing/executor-contract.ts";
 import { SimulatedExecutor, type SimulatedExecutorOptions } from "#runtime/testing/simulated-executor.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 

@@ -22,9 +22,7 @@ test("a state directory is held by one at a time, and the other is told who has 
   expect(stateHolder(directory)).toBeUndefined();
   const lock = lockState(directory);
   expect(stateHolder(directory)).toBe(process.pid);
-  expect(() => lockState(directory)).toThrow(
-    `the state directory ${directory} is in use by process ${process.pid}; stop it, or choose another directory`,
-  );
+  expect(() => lockState(directory)).toThrow(`the state directory ${directory} is in use by process ${process.pid}`);
   lock.release();
   expect(stateHolder(directory)).toBeUndefined();
   lockState(directory).release();

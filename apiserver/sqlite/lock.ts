@@ -7,15 +7,18 @@ export interface StateLock {
   release(): void;
 }
 
-/** A state directory is in use. */
+/**
+ * A state directory is in use.
+ *
+ * What to do: stop its process, or choose another directory.
+ */
 export class StateInUseError extends Error {
   override readonly name = "StateInUseError";
   /** Process that holds it, where that is known. */
   readonly pid: number | undefined;
 
   constructor(directory: string, pid: number | undefined) {
-    const holder = pid === undefined ? "another process" : `process ${pid}`;
-    super(`the state directory ${directory} is in use by ${holder}; stop it, or choose another directory`);
+    super(`the state directory ${directory} is in use by ${pid === undefined ? "another process" : `process ${pid}`}`);
     this.pid = pid;
   }
 }

@@ -1,9 +1,9 @@
 import type { StoredObject } from "#apiserver/index.ts";
 import { getPath, isObject } from "#apiserver/json.ts";
+import { age } from "#kube/human-duration.ts";
 import { eventForm } from "./event-form.ts";
 import { items, number, size, text, texts } from "./fields.ts";
 import { ageColumn, column, nameColumn, type TableForm } from "./form.ts";
-import { age } from "./human-duration.ts";
 import { podForm } from "./pod-form.ts";
 
 const created = (object: StoredObject, now: number) => age(object.metadata.creationTimestamp, now);

@@ -1,6 +1,6 @@
 import type { PrinterColumn } from "#apiserver/crd/types.ts";
+import { age } from "#kube/human-duration.ts";
 import { nameColumn, type TableColumn, type TableForm } from "./form.ts";
-import { age } from "./human-duration.ts";
 import { compileJsonPath } from "./json-path.ts";
 
 /** Shown where a definition names no columns. */

@@ -1,7 +1,7 @@
 import { getPath } from "#apiserver/json.ts";
+import { age } from "#kube/human-duration.ts";
 import { number, text } from "./fields.ts";
 import { column, type TableForm } from "./form.ts";
-import { age } from "./human-duration.ts";
 
 /** Events; core/v1 and events.k8s.io/v1 call the same things by different names. */
 export const eventForm: TableForm = {

@@ -1,8 +1,8 @@
 import type { StoredObject } from "#apiserver/index.ts";
 import { isObject, type JsonObject } from "#apiserver/json.ts";
+import { age } from "#kube/human-duration.ts";
 import { items, number, text } from "./fields.ts";
 import { ageColumn, column, nameColumn, type RowCondition, type TableForm } from "./form.ts";
-import { age } from "./human-duration.ts";
 
 /** Pods as kubectl shows them: the status column sums up phase, containers and deletion. */
 export const podForm: TableForm = {

@@ -1,9 +1,8 @@
 import type { Run } from "#api/kinds/run.ts";
-import { runs } from "#api/resources.ts";
 import { fromStart } from "#client/logs/logs.ts";
-import { cancelRun, hasEnded } from "#client/runs/runs.ts";
+import { cancelRun, waitForRun } from "#client/runs/runs.ts";
 import { printable } from "#client/text.ts";
-import { DeletedError, watchObject } from "#kube/watch-object.ts";
+import { DeletedError } from "#kube/watch-object.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { clusterError } from "./errors.ts";
@@ -17,7 +16,7 @@ import { shellAdvice } from "./shell-advice.ts";
 
 /** Shows what a Run prints until it has ended. @returns what `krt run` exits with */
 export async function followRun(run: Run, session: Session): Promise<ExitCode> {
-  const { env, namespace } = session;
+  const { env } = session;
   const { name } = run.metadata;
   const leaving = new AbortController();
   const ending = {
@@ -29,21 +28,13 @@ export async function followRun(run: Run, session: Session): Promise<ExitCode> {
   const output = showOutput(name, session, leaving.signal);
   try {
     let told: string | undefined;
-    const ended = await watchObject(
-      runs,
-      { name, namespace },
-      {
-        until: hasEnded,
-        signal: leaving.signal,
-        onChange({ status }) {
-          const why = status?.phase === "Pending" ? status.reason : undefined;
-          if (why !== undefined && why !== told)
-            env.err.write(`Run ${name} waits: ${why}: ${printable(status?.message ?? "")}\n`);
-          told = why;
-        },
-      },
-      { client: session.client, clock: env.clock, random: env.random },
-    );
+    const onChange = ({ status }: Run) => {
+      const why = status?.phase === "Pending" ? status.reason : undefined;
+      if (why !== undefined && why !== told)
+        env.err.write(`Run ${name} waits: ${why}: ${printable(status?.message ?? "")}\n`);
+      told = why;
+    };
+    const ended = await waitForRun(name, { onChange, signal: leaving.signal }, session);
     await output;
     if (ended === undefined) {
       env.err.write(`Run ${name} goes on; \`${env.invokedAs} logs -f ${name}\` shows its output\n`);

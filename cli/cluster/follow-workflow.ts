@@ -1,15 +1,14 @@
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
+import { workflowRuns, workflows } from "#api/resources.ts";
 import { fromStart, type LogItem } from "#client/logs/logs.ts";
+import { stopWorkflowRun } from "#client/workflows/action-request.ts";
 import { readFamily } from "#client/workflows/family.ts";
+import { followSteps } from "#client/workflows/follow-steps.ts";
 import { failedSteps, type StepRun, stepRuns } from "#client/workflows/step-runs.ts";
-import { StepStreams } from "#client/workflows/step-streams.ts";
 import { renderTree } from "#client/workflows/tree.ts";
-import { noneUsed } from "#client/workflows/used-runs.ts";
-import { readUsedRuns, UsedRunsWatch } from "#client/workflows/used-runs-watch.ts";
-import { DeletedError, watchObject } from "#kube/watch-object.ts";
+import { type WholeRun, watchWorkflowRun } from "#client/workflows/watch-run.ts";
+import { DeletedError } from "#kube/watch-object.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { Display } from "../progress/display.ts";
@@ -37,60 +36,42 @@ export async function followWorkflowRun(
   session: Session,
 ): Promise<ExitCode> {
   const { env, client, namespace } = session;
-  const { clock, random, out } = env;
+  const { clock, out } = env;
   const run = await client.of(workflowRuns).get({ name, namespace });
   const order = await orderOf(run, session);
   const display = out.isTerminal ? new LiveDisplay(out, clock, () => order) : new PlainDisplay(out, clock);
-  const logs = new StepLogs(display, session);
-  let latest = run;
-  const used = new UsedRunsWatch(session, () => show(latest));
-  const show = (next: WorkflowRun) => {
-    latest = next;
-    used.see(next);
-    if (output) logs.streams.current(next, used.runs());
-    // A tree has it already.
-    display.update({ workflowRuns: [next], used: used.runs(), runs: [], waits: out.isTerminal ? [] : lacksOf(next) });
-  };
+  // A tree has what it lacks already.
+  const onChange = ({ run, used }: WholeRun) =>
+    display.update({ workflowRuns: [run], used, runs: [], waits: out.isTerminal ? [] : lacksOf(run) });
   const leaving = new AbortController();
+  const { signal } = leaving;
   const forget = mayStop
     ? onInterrupt(stopping(name, display, session), session, leaving)
     : leaveAt(env.interrupted, leaving);
-  let ended: WorkflowRun | undefined;
-  let usedAtEnd = noneUsed;
+  let whole: WholeRun | undefined;
   try {
-    if (output) await logs.catchUp(run);
-    const until = ({ status }: WorkflowRun) => hasEnded(status?.phase);
-    const deps = { client, clock, random };
-    ended = await watchObject(
-      workflowRuns,
-      { name, namespace },
-      { until, onChange: show, signal: leaving.signal },
-      deps,
-    );
-    if (ended !== undefined) {
-      // The watches of those below may be behind.
-      usedAtEnd = await readUsedRuns(ended, session);
-      display.update({ workflowRuns: [ended], used: usedAtEnd, runs: [], waits: [] });
-      if (output) {
-        await logs.catchUp(ended);
-        logs.streams.current(ended, usedAtEnd);
-        await logs.streams.ended();
-      }
+    if (output) {
+      const { steps: begun } = stepRuns(run, await readFamily(run, session));
+      const show = (step: StepRun) => showStep(step, display, session, signal);
+      whole = await followSteps(run, { begun, show, onChange, signal }, session);
+    } else {
+      whole = await watchWorkflowRun(run, { onChange, signal }, session);
+      if (whole !== undefined) onChange(whole);
     }
   } catch (error) {
     if (!(error instanceof DeletedError)) throw error;
     throw new CliError(error.message, { exitCode: exitCodes.failed, advice: "What is deleted never ends." });
   } finally {
     forget();
-    used.stop();
-    logs.stop();
+    leaving.abort();
     display.end();
   }
-  if (ended === undefined) {
+  if (whole === undefined) {
     env.err.write(`WorkflowRun ${name} goes on; \`${env.invokedAs} workflow watch ${name}\` shows it again\n`);
     return exitCodes.interrupted;
   }
-  const lines = renderTree(ended, { now: clock.now(), color: out.color, used: usedAtEnd, ...(order && { order }) });
+  const { run: ended, used } = whole;
+  const lines = renderTree(ended, { now: clock.now(), color: out.color, used, ...(order && { order }) });
   out.write(`${out.isTerminal ? "" : "\n"}${lines.map((line) => `${line}\n`).join("")}`);
   if (ended.status?.phase === "Succeeded") return exitCodes.succeeded;
   if (!env.interrupted.aborted) out.write((await failedOutput(ended, session)).map((line) => `${line}\n`).join(""));
@@ -113,14 +94,10 @@ async function failedOutput(run: WorkflowRun, session: Session): Promise<string[
   return (await Promise.all(read.map((reading) => reading.catch(() => [])))).flat();
 }
 
-const stopping = (name: string, display: Display, { client, namespace }: Session): Ending => ({
+const stopping = (name: string, display: Display, session: Session): Ending => ({
   what: `WorkflowRun ${name}`,
   verb: ["Stop", "Stopping"],
-  end: () =>
-    client.of(workflowActions).create({
-      metadata: { generateName: `${name}-stop-`, namespace },
-      spec: { workflowRef: { name }, action: "Stop", stop: { message: "Ctrl-C" } },
-    }),
+  end: () => stopWorkflowRun(name, "Ctrl-C", session, { wait: false }),
   asking: (begins) => display.hold(begins),
 });
 
@@ -146,42 +123,18 @@ export async function orderOf(
   return found && jobOrder(found);
 }
 
-/** The output of the steps of a WorkflowRun, each from its beginning. */
-class StepLogs {
-  readonly #display: Display;
-  readonly #session: Session;
-  readonly #stopping = new AbortController();
-  readonly streams: StepStreams;
-
-  constructor(display: Display, session: Session) {
-    this.#display = display;
-    this.#session = session;
-    this.streams = new StepStreams((step) => this.#show(step), session);
-  }
-
-  /** Shows what attempts have printed that nobody has watched. */
-  async catchUp(run: WorkflowRun): Promise<void> {
-    await this.streams.earlier(stepRuns(run, await readFamily(run, this.#session)).steps);
-  }
-
-  stop(): void {
-    this.#stopping.abort();
-    this.streams.stop();
-  }
-
-  async #show({ runName, path, earlier, unconfirmed }: StepRun): Promise<void> {
-    const { signal } = this.#stopping;
-    const label = path.join("/");
-    try {
-      const options = { follow: !earlier, cursor: fromStart };
-      for await (const item of await readLog(runName, options, this.#session, signal)) {
-        this.#display.log({ label, stream: item.stream, text: textOf(item) });
-      }
-    } catch (thrown) {
-      if (signal.aborted || (unconfirmed && isMissing(thrown))) return;
-      const error = await clusterError(thrown, this.#session);
-      this.#display.note(`The output of ${label} cannot be shown: ${error instanceof Error ? error.message : error}`);
+/** The output of a step from its beginning. */
+async function showStep(step: StepRun, display: Display, session: Session, signal: AbortSignal): Promise<void> {
+  const { runName, path, earlier, unconfirmed } = step;
+  const label = path.join("/");
+  try {
+    for await (const item of await readLog(runName, { follow: !earlier, cursor: fromStart }, session, signal)) {
+      display.log({ label, stream: item.stream, text: textOf(item) });
     }
+  } catch (thrown) {
+    if (signal.aborted || (unconfirmed && isMissing(thrown))) return;
+    const error = await clusterError(thrown, session);
+    display.note(`The output of ${label} cannot be shown: ${error instanceof Error ? error.message : error}`);
   }
 }
 

@@ -1,7 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
 import { runs } from "#api/resources.ts";
-import { hasEnded } from "#client/runs/runs.ts";
-import { DeletedError, watchObject } from "#kube/watch-object.ts";
+import { waitForRun } from "#client/runs/runs.ts";
+import { DeletedError } from "#kube/watch-object.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { adviceFor, endOf } from "../cluster/run-end.ts";
 import { inCluster, type Session } from "../cluster/session.ts";
@@ -35,18 +35,13 @@ async function waitForRuns(
   timeoutMs: number | undefined,
   session: Session,
 ): Promise<ExitCode> {
-  const { env, namespace, client } = session;
+  const { env } = session;
   const late = new AbortController();
   const cancel = timeoutMs === undefined ? () => {} : env.clock.after(timeoutMs, () => late.abort());
   const signal = AbortSignal.any([late.signal, env.interrupted]);
   try {
     return await forEachName(runs, names, session, async (name) => {
-      const run = await watchObject(
-        runs,
-        { name, namespace },
-        { until: hasEnded, signal },
-        { client, clock: env.clock, random: env.random },
-      ).catch((error: unknown) => {
+      const run = await waitForRun(name, { signal }, session).catch((error: unknown) => {
         if (!(error instanceof DeletedError)) throw error;
         throw new CliError(error.message, { exitCode: exitCodes.failed, advice: "What is deleted never ends." });
       });

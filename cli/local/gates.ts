@@ -1,22 +1,14 @@
 /** Gates in `krt local run`: whoever sits at the terminal answers them. */
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { workflowRuns, workflows } from "#api/resources.ts";
+import { workflows } from "#api/resources.ts";
 import { printable } from "#client/text.ts";
 import { ActionError, type ActionRequest, performAction } from "#client/workflows/action-request.ts";
-import { createInformer } from "#kube/informer.ts";
+import { type Gate, watchGates } from "#client/workflows/gates.ts";
 import { asError } from "#kube/outcome.ts";
 import type { Logger } from "#kube/ports.ts";
 import type { Cluster } from "#local/cluster.ts";
 import { plainJobs } from "#workflows/plain/jobs.ts";
 import type { Environment } from "../environment.ts";
 import type { Display } from "../progress/display.ts";
-
-interface Gate {
-  readonly run: WorkflowRun;
-  readonly job: string;
-  readonly step: string;
-  readonly message: string;
-}
 
 interface Around {
   readonly cluster: Pick<Cluster, "client" | "kubeconfig">;
@@ -25,37 +17,16 @@ interface Around {
   readonly logger: Logger;
 }
 
-/** Those that wait, by what tells each from all others. */
-function gatesOf(run: WorkflowRun | undefined): Map<string, Gate> {
-  const all = Object.entries(run?.status?.jobs ?? {}).flatMap(([job, { steps = [], attempt }]) =>
-    steps.flatMap(({ name: step, phase, message = "" }) =>
-      run && phase === "Suspended"
-        ? [[`${run.metadata.uid}/${job}/${attempt}/${step}`, { run, job, step, message }] as const]
-        : [],
-    ),
-  );
-  return new Map(all);
-}
-
 /** Asks about one gate after the other until the signal is aborted. A question goes away when its gate waits no longer. */
 export function answerGates(around: Around, signal: AbortSignal): void {
   const { cluster, display, env, logger } = around;
-  const informer = createInformer(cluster.client, workflowRuns, { clock: env.clock, random: env.random, logger });
-  const asked = new Map<string, AbortController>();
   let turn = Promise.resolve();
-  informer.onChange((old, next) => {
-    const waiting = gatesOf(next);
-    for (const key of gatesOf(old).keys()) if (!waiting.has(key)) asked.get(key)?.abort();
-    for (const [key, gate] of waiting) {
-      if (asked.has(key)) continue;
-      const over = new AbortController();
-      asked.set(key, over);
-      turn = turn
-        .then(() => answer(gate, around, AbortSignal.any([signal, over.signal])))
-        .catch((error) => display.note(asError(error).message));
-    }
-  });
-  informer.start(signal);
+  const ask = (gate: Gate, over: AbortSignal) => {
+    turn = turn
+      .then(() => answer(gate, around, AbortSignal.any([signal, over])))
+      .catch((error) => display.note(asError(error).message));
+  };
+  watchGates(ask, { client: cluster.client, clock: env.clock, random: env.random, logger }, signal);
 }
 
 async function answer(gate: Gate, around: Around, signal: AbortSignal): Promise<void> {

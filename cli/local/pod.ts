@@ -1,8 +1,8 @@
 import { labels } from "#api/labels.ts";
 import { podContainers } from "#api/pod-layout.ts";
-import { age } from "#apiserver/table/human-duration.ts";
 import { conditionOf, type Pod, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
+import { age } from "#kube/human-duration.ts";
 import type { Client } from "#kube/resource.ts";
 import { suggestion } from "../closest.ts";
 import { inCluster } from "../cluster/session.ts";

@@ -1,13 +1,14 @@
 import { formatDuration } from "#api/duration.ts";
 import type { LogRecord } from "#api/log-record.ts";
 import { Once } from "#api/log-repeats.ts";
+import type { Executions } from "#client/cluster/executions.ts";
 import type { Logger } from "#kube/ports.ts";
 import { sleep } from "#kube/ports.ts";
 import type { Cluster } from "#local/cluster.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
-import { apply, type Created } from "../manifests/apply.ts";
+import { apply } from "../manifests/apply.ts";
 import type { Plan } from "../manifests/plan.ts";
 import { LiveDisplay } from "../progress/live.ts";
 import { PlainDisplay } from "../progress/plain.ts";
@@ -109,7 +110,7 @@ async function inCluster(
   };
 }
 
-function createdLines({ workflowRuns, runs }: Created): string[] {
+function createdLines({ workflowRuns, runs }: Executions): string[] {
   return [
     ...workflowRuns.map(({ metadata, spec }) => {
       const from = spec.workflowRef === undefined ? "" : ` from Workflow ${spec.workflowRef.name}`;

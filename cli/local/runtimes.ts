@@ -1,11 +1,11 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { New } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
+import { waitForRuntime } from "#client/runs/runs.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
-import { watchObject } from "#kube/watch-object.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 
@@ -51,8 +51,7 @@ export async function provideRuntimes(
   const spec = { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } };
   await unlessThere(() => client.of(persistentVolumeClaims).create({ metadata: { name: claim, namespace }, spec }));
   for (const name of wanted) await unlessThere(() => client.of(runtimes).create(runtimeOf(name)));
-  const isReady = ({ spec, status }: Runtime) => spec.replicas === 0 || (status?.readyReplicas ?? 0) > 0;
-  await Promise.all(wanted.map((name) => watchObject(runtimes, { name, namespace }, { until: isReady, signal }, deps)));
+  await Promise.all(wanted.map((name) => waitForRuntime(name, { ...deps, namespace }, signal)));
 }
 
 async function unlessThere(create: () => Promise<unknown>): Promise<void> {

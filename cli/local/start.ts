@@ -23,7 +23,7 @@ export async function startLocal(
   } catch (error) {
     if (isOutOfRoom(error)) throw directoryError(directory, error);
     if (!(error instanceof Error && error.name === "StateInUseError")) throw error;
-    throw new CliError(error.message.replace(/; stop it.*$/, ""), {
+    throw new CliError(error.message, {
       advice: `\`${invokedAs} local down\` stops it; --state-dir chooses another directory.`,
       exitCode: exitCodes.failed,
       cause: error,

@@ -1,7 +1,6 @@
-import type { Run } from "#api/kinds/run.ts";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
+import type { Executions } from "#client/cluster/executions.ts";
 import { namespaces } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
@@ -10,18 +9,12 @@ import type { Plan } from "./plan.ts";
 import { ManifestError, type Problem } from "./problem.ts";
 import { refusalProblems } from "./refusal.ts";
 
-/** What was created and is awaited. */
-export interface Created {
-  readonly runs: readonly Run[];
-  readonly workflowRuns: readonly WorkflowRun[];
-}
-
 /**
  * Creates everything in the order of the plan. Executions are created only when all definitions were accepted.
  *
  * @throws ManifestError with everything that the API server refused.
  */
-export async function apply(plan: Plan, client: Client): Promise<Created> {
+export async function apply(plan: Plan, client: Client): Promise<Executions> {
   await createNamespaces(plan, client);
   const definitions = await all(plan.definitions, (manifest) => createDefinition(manifest, client));
   refuse(definitions.problems);

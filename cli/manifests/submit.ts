@@ -1,10 +1,10 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { KubeObject, New } from "#api/meta.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
+import type { Executions } from "#client/cluster/executions.ts";
 import { namespaces, persistentVolumeClaims, serviceAccounts } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, StatusError } from "#kube/transport.ts";
-import type { Created } from "./apply.ts";
 import { type Manifest, nameOf } from "./manifest.ts";
 import type { Plan } from "./plan.ts";
 import { ManifestError } from "./problem.ts";
@@ -20,12 +20,12 @@ const strict = { fieldValidation: "Strict" } as const;
  * @param note told what was done with each definition
  * @throws ManifestError with what the cluster refuses in the manifests; StatusError for everything else
  */
-export async function submit(plan: Plan, client: Client, note: (text: string) => void): Promise<Created> {
+export async function submit(plan: Plan, client: Client, note: (text: string) => void): Promise<Executions> {
   for (const manifest of plan.definitions) {
     const done = await refusing(manifest, () => createOrReplace(manifest, client));
     note(`${nameOf(manifest)} ${done}`);
   }
-  const created: { runs: Created["runs"][number][]; workflowRuns: Created["workflowRuns"][number][] } = {
+  const created: { runs: Executions["runs"][number][]; workflowRuns: Executions["workflowRuns"][number][] } = {
     runs: [],
     workflowRuns: [],
   };

@@ -1,8 +1,8 @@
 import type { Column } from "#api/crd/kinds.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { age } from "#apiserver/table/human-duration.ts";
 import { printable } from "#client/text.ts";
 import { apiVersionOf } from "#kube/builtin.ts";
+import { age } from "#kube/human-duration.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";

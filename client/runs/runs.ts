@@ -1,12 +1,14 @@
 /** What front ends do with Runs. */
 
 import type { Run } from "#api/kinds/run.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
 import type { Place } from "#client/place.ts";
 import type { CreateOptions } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
+import { type WatchObjectOptions, watchObject } from "#kube/watch-object.ts";
 
 /** Whether a Run has ended, however it did. */
 export const hasEnded = ({ status }: Run): boolean => isTerminal(status?.phase);
@@ -19,6 +21,26 @@ export async function requireRuntime(name: string, { client, namespace }: Pick<P
     // Who may not look at Runtimes may still use them.
     if (isNotFound(error)) throw error;
   }
+}
+
+/** Resolves when a Runtime has a ready Pod or wants none, or the signal is aborted. */
+export async function waitForRuntime(name: string, place: Place, signal: AbortSignal): Promise<void> {
+  const until = ({ spec, status }: Runtime) => spec.replicas === 0 || (status?.readyReplicas ?? 0) > 0;
+  await watchObject(runtimes, { name, namespace: place.namespace }, { until, signal }, place);
+}
+
+/**
+ * Waits for the end of a Run, whatever it is.
+ *
+ * @returns undefined when the signal was aborted before
+ * @throws DeletedError when it is deleted
+ */
+export function waitForRun(
+  name: string,
+  options: Omit<WatchObjectOptions<Run>, "until">,
+  place: Place,
+): Promise<Run | undefined> {
+  return watchObject(runs, { name, namespace: place.namespace }, { ...options, until: hasEnded }, place);
 }
 
 /**

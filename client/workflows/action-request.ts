@@ -13,6 +13,7 @@ import { isNotFound, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";
 import type { ActionFailureReason } from "#machines/workflow-action.ts";
 import { userOf } from "../cluster/user.ts";
+import type { Place } from "../place.ts";
 
 /** What an answer means for whoever asked, with the status of HTTP that says the same. */
 export const actionErrorStatus = {
@@ -127,6 +128,26 @@ export async function performAction(
   }
   const run = await orUnknown(client.of(workflowRuns).get({ name: request.name, namespace: request.namespace }));
   return { action, ...(run !== undefined && { run }) };
+}
+
+/**
+ * Asks a WorkflowRun to stop; one that has ended stays as it is.
+ *
+ * @param message why, for people
+ * @throws what {@link performAction} throws
+ */
+export async function stopWorkflowRun(
+  name: string,
+  message: string | undefined,
+  place: Place,
+  options?: RequestOptions,
+): Promise<void> {
+  const parameters = message === undefined ? {} : { stop: { message } };
+  try {
+    await performAction({ namespace: place.namespace, name, action: "Stop", parameters }, place, options);
+  } catch (error) {
+    if (!(error instanceof ActionError && error.reason === "WorkflowCompleted")) throw error;
+  }
 }
 
 function actionFor(

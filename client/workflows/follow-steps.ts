@@ -1,12 +1,9 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { workflowRuns } from "#api/resources.ts";
-import { hasEnded } from "#api/workflow-phases.ts";
 import type { Place } from "#client/place.ts";
-import { watchObject } from "#kube/watch-object.ts";
 import { readFamily } from "./family.ts";
 import { type StepRun, stepRuns } from "./step-runs.ts";
 import { StepStreams } from "./step-streams.ts";
-import { readUsedRuns, UsedRunsWatch } from "./used-runs-watch.ts";
+import { type WholeRun, watchWorkflowRun } from "./watch-run.ts";
 
 export interface FollowSteps {
   /** Steps that have begun before. */
@@ -17,6 +14,8 @@ export interface FollowSteps {
   readonly attempt?: number | undefined;
   /** Called when everything that earlier attempts have printed was shown. */
   readonly onCaughtUp?: () => void;
+  /** Called after each change of the run or of one below it. */
+  readonly onChange?: (now: WholeRun) => void;
   readonly signal: AbortSignal;
 }
 
@@ -24,36 +23,32 @@ export interface FollowSteps {
  * Shows the output of the steps of a WorkflowRun as they begin, in each job after that of its earlier attempts, until it has ended and
  * everything was shown.
  *
+ * @returns how it has ended; undefined when the signal was aborted before
  * @throws DeletedError when the run is deleted
  */
 export async function followSteps(
   run: WorkflowRun,
-  { begun, show, attempt, onCaughtUp, signal }: FollowSteps,
+  { begun, show, attempt, onCaughtUp, onChange, signal }: FollowSteps,
   place: Place,
-): Promise<void> {
-  const { name, namespace } = run.metadata;
+): Promise<WholeRun | undefined> {
   const streams = new StepStreams(show, place);
   const caughtUp = streams.earlier(begun).then(onCaughtUp);
-  let latest = run;
-  const used = new UsedRunsWatch(place, () => streams.current(latest, used.runs(), attempt));
-  const onChange = (next: WorkflowRun) => {
-    latest = next;
-    used.see(next);
-    streams.current(next, used.runs(), attempt);
+  const see = (now: WholeRun) => {
+    streams.current(now.run, now.used, attempt);
+    onChange?.(now);
   };
-  const until = ({ status }: WorkflowRun) => hasEnded(status?.phase);
   try {
-    const ended = await watchObject(workflowRuns, { name, namespace }, { until, onChange, signal }, place);
+    const ended = await watchWorkflowRun(run, { onChange: see, signal }, place);
     await caughtUp;
     if (ended !== undefined) {
-      // The watches of those below may be behind, and an attempt may have come and gone between two sights.
-      const { steps } = stepRuns(ended, await readFamily(ended, place));
+      // An attempt may have come and gone between two sights.
+      const { steps } = stepRuns(ended.run, await readFamily(ended.run, place));
       await streams.earlier(steps.filter((step) => attempt === undefined || step.attempt === attempt));
-      streams.current(ended, await readUsedRuns(ended, place), attempt);
+      see(ended);
     }
     await streams.ended();
+    return ended;
   } finally {
-    used.stop();
     streams.stop();
   }
 }

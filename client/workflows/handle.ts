@@ -5,7 +5,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { artifactsOfWorkflowRun } from "#client/artifacts/artifact-refs.ts";
 import type { Executed } from "#client/cluster/handle.ts";
 import type { Place } from "#client/place.ts";
-import { ActionError, performAction } from "./action-request.ts";
+import { stopWorkflowRun } from "./action-request.ts";
 import { readWorkflowLog } from "./log.ts";
 
 /** WorkflowRuns, as handles treat them. */
@@ -14,14 +14,7 @@ export const executedWorkflowRun: Executed<WorkflowRun> = {
   hasEnded: ({ status }) => hasEnded(status?.phase),
   artifacts: artifactsOfWorkflowRun,
   logs: readWorkflowLog,
-  async cancel(name, message, place) {
-    const parameters = message === undefined ? {} : { stop: { message } };
-    try {
-      await performAction({ namespace: place.namespace, name, action: "Stop", parameters }, place);
-    } catch (error) {
-      if (!(error instanceof ActionError && error.reason === "WorkflowCompleted")) throw error;
-    }
-  },
+  cancel: stopWorkflowRun,
 };
 
 /**

@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
 import type { JobPhase } from "#api/kinds/workflow-run.ts";
+import { causeOf } from "#machines/job-status.ts";
+import { whyBad } from "#machines/workflow-run-status.ts";
 import { renderTree } from "./tree.ts";
 
 test("200 jobs fit on 30 lines: the failed one, some at work, and counts", () => {
@@ -15,4 +17,27 @@ test("200 jobs fit on 30 lines: the failed one, some at work, and counts", () =>
   expect(lines.join("\n")).toMatch(
     /test.100 .*Running.*test.150 \(150\) +Failed.*100 others +Succeeded.*20 others +Running.*59 others +Queued/s,
   );
+});
+
+const failedStep = {
+  name: "test",
+  phase: "Failed" as const,
+  reason: "ExitNonZero",
+  message: "no such file\nat line 3",
+};
+const withJob = (job: { reason: string; message: string }) => {
+  const jobs = { build: { phase: "Failed" as const, ...job, steps: [failedStep] } };
+  const status = { phase: "Failed" as const, ...whyBad(jobs), jobs };
+  return renderTree({ metadata: { uid: "uid", name: "ci" }, spec: {}, status }, { now: 0 }).join("\n");
+};
+
+test("why a step failed stands once, at the step", () => {
+  const tree = withJob(causeOf([failedStep]));
+  expect(tree.match(/no such file/g)).toHaveLength(1);
+  expect(tree).not.toContain("did not succeed");
+});
+
+test("a job that has a reason of its own keeps it", () => {
+  const tree = withJob({ reason: "Timeout", message: "it ran longer than 5m" });
+  expect(tree.match(/it ran longer than 5m|no such file/g)).toEqual(["it ran longer than 5m", "no such file"]);
 });

@@ -1,12 +1,16 @@
 import type { TreeNode } from "./tree-model.ts";
 
-/** Without the messages that only repeat why a part failed: that stands at the part. */
+/** Characters by which a quotation is known: its end may be cut off. */
+const quotedLength = 60;
+
+/** Without the messages that only quote why a part failed: that stands at the part. */
 export function saidOnce(node: TreeNode): TreeNode {
-  const children = node.children.map(saidOnce);
-  const repeats =
-    children.some(({ phase }) => phase === "Failed") &&
-    /^\w+: (job|step|WorkflowRun) \S+ did not succeed/.test(node.message ?? "");
-  return { ...node, children, ...(repeats && { message: undefined }) };
+  const isQuoted = ({ phase, message }: TreeNode) => {
+    const [beginning] = message?.slice(0, quotedLength).split("\n") ?? [];
+    return phase === "Failed" && beginning !== undefined && node.message?.includes(`(${beginning.trimEnd()}`);
+  };
+  const repeats = node.children.some(isQuoted);
+  return { ...node, children: node.children.map(saidOnce), ...(repeats && { message: undefined }) };
 }
 
 /** What people look for, the most urgent first. */

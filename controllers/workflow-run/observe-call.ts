@@ -4,7 +4,7 @@ import { timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { instanceFailedReasons } from "#machines/job-matrix.ts";
 import type { JobWorkflowEvent } from "#machines/job-workflow.ts";
-import { firstLine } from "#machines/lib/text.ts";
+import { notSucceeded } from "#machines/lib/text.ts";
 import { childWorkflowRun, childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { type Budget, bytesOf, jobBytes } from "./budget.ts";
@@ -141,8 +141,7 @@ function observeEnd(
     if (hasRoom) return { type: "CHILD_SUCCEEDED", ...left, now };
     return failed(`the outputs of WorkflowRun ${child.metadata.name} do not fit into the status of this one`);
   }
-  const cause = [reason, message && firstLine(message)].filter(Boolean).join(": ");
-  return failed(`WorkflowRun ${child.metadata.name} did not succeed${cause === "" ? "" : ` (${cause})`}`);
+  return failed(notSucceeded(`WorkflowRun ${child.metadata.name}`, { reason, message }));
 }
 
 /** That the child exists is written down once it is as old as child Runs must be. */

@@ -2,7 +2,7 @@ import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
 import { isBad, sumOfJobs } from "#machines/derive.ts";
 import { instanceFailedReasons, type JobMatrixEvent } from "#machines/job-matrix.ts";
-import { firstLine } from "#machines/lib/text.ts";
+import { notSucceeded } from "#machines/lib/text.ts";
 import { instancesOf } from "#workflows/matrix.ts";
 import type { StrategyPlan } from "#workflows/plan.ts";
 import { type Budget, bytesOf, jobBytes, noRoom, stepBytes, stepCount } from "./budget.ts";
@@ -75,11 +75,10 @@ function observeInstances(
   const failed = firstFailed(instances);
   if (failed !== undefined) {
     const [id, { reason, message }] = failed;
-    const cause = [reason, message && firstLine(message)].filter(Boolean).join(": ");
     return {
       type: "INSTANCE_FAILED",
       reason: instanceFailedReasons.find((each) => each === reason) ?? "JobFailed",
-      message: `job ${id} did not succeed${cause === "" ? "" : ` (${cause})`}`,
+      message: notSucceeded(`job ${id}`, { reason, message }),
       ...(hasRoom && { outputs }),
       now,
     };

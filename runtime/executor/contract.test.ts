@@ -1,6 +1,6 @@
-import { describeExecutorContract } from "#runtime/executor-contract.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { shellSubject } from "#runtime/proto/conformance.ts";
+import { describeExecutorContract } from "#runtime/testing/executor-contract.ts";
 import { startTestExecutor } from "#runtime/testing/test-executor.ts";
 
 describeExecutorContract("the process executor over gRPC", async (directory) => {

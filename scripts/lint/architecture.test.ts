@@ -14,6 +14,16 @@ const cases: Record<string, { file: string; text: string; want: string[] }> = {
     text: 'import type { x } from "#runtime/agent/x.ts";',
     want: ["controllers must not import runtime (#runtime/agent/x.ts)"],
   },
+  "krt knows a server only where it starts one": {
+    file: "cli/output/table.ts",
+    text: 'import { x } from "#apiserver/table/x.ts";',
+    want: ["cli must not import apiserver (#apiserver/table/x.ts)"],
+  },
+  "a front end has no watch of its own": {
+    file: "cli/commands/wait.ts",
+    text: "await watchObject(runs, ref, options, deps);",
+    want: ["following and waiting belong into client/"],
+  },
   "a relative import is followed": {
     file: "api/kinds/run.ts",
     text: 'import { x } from "../../kube/x.ts";',

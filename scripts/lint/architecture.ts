@@ -34,24 +34,23 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "runtime",
     "apiserver",
   ],
-  console: ["api", "machines", "kube", "files", "stores", "workflows", "client"],
-  cli: [
-    "api",
-    "machines",
-    "kube",
-    "files",
-    "stores",
-    "workflows",
-    "controllers",
-    "webhook",
-    "extension-api",
-    "gateway",
-    "runtime",
-    "apiserver",
-    "client",
-    "console",
-    "local",
-  ],
+  console: ["api", "machines", "kube", "workflows", "client"],
+  cli: ["api", "machines", "kube", "workflows", "client"],
+};
+
+/** Where `krt` is no client but starts a server in its own process, and the folders that these places may import besides. */
+const hosts: Readonly<Record<string, readonly string[]>> = {
+  "cli/local/": ["local"],
+  "cli/system/machine.ts": ["local"],
+  "cli/lint/server.ts": ["apiserver", "local"],
+  "cli/commands/console.ts": ["console", "local"],
+};
+
+/** Front ends follow and wait by `client/`. The console's server passes watches on as they are, whatever their kind. */
+const watching = {
+  pattern: /\b(watchObject|createInformer)\(/,
+  refusedIn: ["cli/", "console/"],
+  but: ["console/server/shared-watches.ts"],
 };
 
 /** Packages that a pure layer may use; other layers may use any dependency. */
@@ -76,7 +75,7 @@ export const adapters: readonly string[] = [
   "kube/process/http-server.ts",
   "kube/process/server-limits.ts",
   "kube/process/signals.ts",
-  "runtime/executor-contract.ts",
+  "runtime/testing/executor-contract.ts",
   "runtime/executor/interpreter.ts",
   "runtime/executor/main.ts",
   "runtime/executor/blocking.ts",
@@ -203,7 +202,8 @@ export function importsOf(source: string): { name: string; line: number }[] {
   }));
 }
 
-const isAdapter = (file: string) => adapters.some((one) => (one.endsWith("/") ? file.startsWith(one) : file === one));
+const isIn = (file: string, place: string) => (place.endsWith("/") ? file.startsWith(place) : file === place);
+const isAdapter = (file: string) => adapters.some((place) => isIn(file, place));
 
 /** Whether a file touches the world. One in {@link adapters} that does not needs no place there. */
 export function touchesWorld(text: string): boolean {
@@ -220,8 +220,9 @@ export function touchesWorld(text: string): boolean {
  */
 export function check(file: string, text: string): Finding[] {
   const layer = file.split("/")[0] ?? "";
-  const allowed = layers[layer];
-  if (allowed === undefined || file.endsWith(".test.ts")) return [];
+  const below = layers[layer];
+  if (below === undefined || file.endsWith(".test.ts")) return [];
+  const allowed = [...below, ...Object.entries(hosts).flatMap(([place, more]) => (isIn(file, place) ? more : []))];
   const source = withoutComments(text);
   const findings: Finding[] = [];
   const find = (line: number, message: string) => findings.push({ file, line, message });
@@ -243,13 +244,14 @@ export function check(file: string, text: string): Finding[] {
       );
     }
   }
-  if (!isAdapter(file)) {
-    for (const [index, content] of source.split("\n").entries()) {
-      for (const { pattern, instead } of worldCalls) {
-        const match = pattern.exec(content);
-        if (match) find(index + 1, `${match[0].trim()} touches the world; use ${instead}`);
-      }
+  const mayWatch = !watching.refusedIn.some((place) => isIn(file, place)) || watching.but.includes(file);
+  const calls = isAdapter(file) ? [] : worldCalls;
+  for (const [index, content] of source.split("\n").entries()) {
+    for (const { pattern, instead } of calls) {
+      const match = pattern.exec(content);
+      if (match) find(index + 1, `${match[0].trim()} touches the world; use ${instead}`);
     }
+    if (!mayWatch && watching.pattern.test(content)) find(index + 1, "following and waiting belong into client/");
   }
   return findings;
 }

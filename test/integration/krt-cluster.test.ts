@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseAllDocuments, stringify } from "yaml";
 import type { JobSpec } from "#api/kinds/job.ts";
+import { labels } from "#api/labels.ts";
 import { actions, runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { Capture } from "#cli/testing/capture.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
@@ -142,6 +143,11 @@ test.each(Object.entries(endings))("%s", async (_, { answer, phase, says }) => {
   const { items } = await cluster.client.of(workflowActions).list({ namespace });
   const actions = items.filter(({ spec }) => spec.workflowRef.name === name);
   expect(actions.map(({ spec }) => spec.action)).toEqual(phase === "Running" ? [] : ["Stop"]);
+  // As every action of krt: it says who has asked, and cannot hit a later run of the same name.
+  const { uid } = (await cluster.get(workflowRuns, name)).metadata;
+  for (const { metadata, spec } of actions) {
+    expect([metadata.labels?.[labels.creator], spec.workflowRef.uid]).toEqual([expect.any(String), uid]);
+  }
   await cluster.client.of(workflowRuns).delete({ name, namespace });
 });
 
