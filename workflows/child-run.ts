@@ -10,7 +10,7 @@ import { childMeta } from "./child-meta.ts";
 import { type Env, scriptVariables } from "./env.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { formatErrors } from "./field-error.ts";
-import { type ScriptWork, type Shell, type StepPlan, scriptOf } from "./plan.ts";
+import { type Shell, type StepPlan, scriptOf } from "./plan.ts";
 import { compileScript } from "./script/compile-script.ts";
 import { type Language, languageOf } from "./script/language.ts";
 
@@ -50,8 +50,7 @@ export type ChildRunResult =
  */
 export function childRun(input: ChildRunInput): ChildRunResult {
   const { owner, job, runtime, step, parent, jobAttempt, values, env } = input;
-  const text = scriptOf(step);
-  const shell = shellOf(step);
+  const { run: text, shell, directory: written } = scriptOf(step);
   const language = shell ?? languageOf(text.text, input.language);
   if (language === undefined) {
     return { ok: false, reason: "RuntimeNotFound", message: `there is no Runtime "${runtime}"` };
@@ -65,8 +64,7 @@ export function childRun(input: ChildRunInput): ChildRunResult {
   const { variables } = environment;
   const inputs = input.artifactInputs ?? [];
   const name = parent === undefined ? step.name : parent;
-  const directory =
-    step.work.kind === "run" && step.work.directory ? evaluateTemplate(step.work.directory, values) : undefined;
+  const directory = written && evaluateTemplate(written, values);
   if (directory?.ok === false)
     return { ok: false, reason: "ExpressionFailed", message: `working-directory: ${directory.message}` };
   const ownEnv = [...(input.ownAbove ?? []), ...step.env.keys()];
@@ -90,8 +88,6 @@ export function childRun(input: ChildRunInput): ChildRunResult {
   };
   return { ok: true, run };
 }
-
-const shellOf = ({ work }: StepPlan): ScriptWork["shell"] => (work.kind === "run" ? work.shell : undefined);
 
 const programs: Readonly<Record<Shell, string>> = {
   bash: "#!/usr/bin/env bash",

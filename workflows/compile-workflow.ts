@@ -15,7 +15,7 @@ import { checkIdentifiers } from "./identifiers.ts";
 import { compileInputs } from "./inputs.ts";
 import { plainJobs } from "./plain/jobs.ts";
 import { plainTriggers } from "./plain/triggers.ts";
-import { type Compiled, type JobPlan, type StepPlan, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
+import { type Compiled, gateOf, type JobPlan, type StepPlan, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
 import { scheduleErrors } from "./schedule.ts";
 import { stepKind } from "./steps/kinds.ts";
 import type { Uses } from "./uses.ts";
@@ -124,6 +124,6 @@ function expressionsOf({ work, outputs, env, ...job }: JobPlan): number {
 
 function templatesOfStep({ env, work }: StepPlan): Template[] {
   // What a gate says has never counted.
-  const own = work.kind === "gate" ? [] : stepKind(work).templates(work);
+  const own = gateOf({ work }) === undefined ? stepKind(work).templates(work) : [];
   return [...env.values(), ...own];
 }

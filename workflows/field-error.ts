@@ -1,4 +1,5 @@
 import { type FieldError, fieldPath, formatFieldError, type PathSegment } from "#api/field-error.ts";
+import { forbidden } from "#api/validation/rule.ts";
 
 export type { FieldError } from "#api/field-error.ts";
 
@@ -20,4 +21,21 @@ export function listOf(names: Iterable<string>, limit = 20): string {
   if (all.length === 0) return "none";
   if (all.length > limit) return `${all.slice(0, limit).join(", ")} and ${all.length - limit} more`;
   return all.length === 1 ? `${all[0]}` : `${all.slice(0, -1).join(", ")} and ${all.at(-1)}`;
+}
+
+/**
+ * Errors for the fields of a job or step that mean nothing for its kind.
+ *
+ * @param foreign those fields, with what to do instead
+ * @param what e.g. `a job with uses`
+ */
+export function foreignErrors<Spec extends object>(
+  spec: Spec,
+  foreign: Readonly<Partial<Record<keyof Spec, string>>>,
+  what: string,
+  path: string,
+): FieldError[] {
+  return Object.entries(foreign as Record<string, string>).flatMap(([name, instead]) =>
+    spec[name as keyof Spec] === undefined ? [] : [forbidden(under(path, name), `${what} has no ${name}`, instead)],
+  );
 }

@@ -2,12 +2,13 @@
 
 import type { Condition, Expression, Template } from "./expressions/compile.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
+import { jobKind } from "./jobs/kinds.ts";
 import { type EnvPlan, type Flag, type JobPlan, type StepPlan, stepsOf, type WorkflowPlan } from "./plan.ts";
 import { stepKind } from "./steps/kinds.ts";
 
 /** Whether anything of a job but its matrix uses one of these inputs; variables of the workflow are part of every job with steps. */
 export function usesInputs(plan: Pick<WorkflowPlan, "env">, job: JobPlan, names: ReadonlySet<string>): boolean {
-  const around = job.work.kind === "steps" ? inEnv(plan.env) : [];
+  const around = jobKind(job.work).inheritsEnv ? inEnv(plan.env) : [];
   return anyUses([...around, ...inJob(job)], names);
 }
 
@@ -38,7 +39,7 @@ function inJob(job: JobPlan): Expression[] {
     ...inEnv(job.env),
     ...inEnv(job.outputs),
     ...inFlag(job.continueOnError),
-    ...(work.kind === "workflow" ? inEnv(work.with) : inTemplate(work.runsOn)),
+    ...jobKind(work).templates(work).flatMap(inTemplate),
     ...stepsOf(job).flatMap(inStep),
   ];
 }

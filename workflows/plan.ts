@@ -182,13 +182,32 @@ export interface Where {
   readonly templates?: Templates;
 }
 
-/** The steps of a job; none of a job that is a Workflow. */
-export const stepsOf = ({ work }: Pick<JobPlan, "work">): readonly StepPlan[] =>
-  work.kind === "steps" ? work.steps : [];
+// What every kind of work has an answer to stands in its record, in jobs/ and steps/. These are for who wants one kind only.
 
-/** `runs-on` of a job as it is written; the name of the Runtime where it has no expression. */
-export const runsOnOf = ({ work }: Pick<JobPlan, "work">): string => (work.kind === "steps" ? work.runsOn.text : "");
+/** The work of a job with steps of its own. */
+export const chainOf = ({ work }: Pick<JobPlan, "work">): StepsWork | undefined =>
+  work.kind === "steps" ? work : undefined;
+
+/** The work of a job that is a Workflow. */
+export const callOf = ({ work }: Pick<JobPlan, "work">): WorkflowWork | undefined =>
+  work.kind === "workflow" ? work : undefined;
+
+/** The work of a step that uses an Action. */
+export const actionOf = ({ work }: Pick<StepPlan, "work">): ActionWork | undefined =>
+  work.kind === "action" ? work : undefined;
+
+/** The work of a step that is a gate. */
+export const gateOf = ({ work }: Pick<StepPlan, "work">): GateWork | undefined =>
+  work.kind === "gate" ? work : undefined;
+
+/** A script without a line. */
+export const noScript: ScriptWork = { kind: "run", run: { text: "", expressions: [] } };
 
 /** The script of a step; empty for other work. */
-export const scriptOf = ({ work }: Pick<StepPlan, "work">): Template =>
-  work.kind === "run" ? work.run : { text: "", expressions: [] };
+export const scriptOf = ({ work }: Pick<StepPlan, "work">): ScriptWork => (work.kind === "run" ? work : noScript);
+
+/** The steps of a job; none of a job that is a Workflow. */
+export const stepsOf = (job: Pick<JobPlan, "work">): readonly StepPlan[] => chainOf(job)?.steps ?? [];
+
+/** `runs-on` of a job as it is written; the name of the Runtime where it has no expression. */
+export const runsOnOf = (job: Pick<JobPlan, "work">): string => chainOf(job)?.runsOn.text ?? "";

@@ -2,7 +2,7 @@ import type { Expression } from "./expressions/compile.ts";
 import { located } from "./expressions/position.ts";
 import { type FieldError, under } from "./field-error.ts";
 import type { InputPlan } from "./inputs.ts";
-import { type JobPlan, runsOnOf, type StepPlan, scriptOf, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
+import { chainOf, type JobPlan, scriptOf, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
 import { unquotedValues } from "./script/compile-script.ts";
 import { languageOf } from "./script/language.ts";
 
@@ -14,18 +14,15 @@ const problem = {
 /** Values in scripts of which the author may think that the shell splits them. What never has a space is not mentioned. */
 export function unquotedWarnings(plan: WorkflowPlan, { languageOf: runtime }: Pick<Where, "languageOf">): FieldError[] {
   return [...plan.jobs.values()].flatMap((job) => {
-    const of =
-      job.work.kind === "steps" && job.work.runsOn.expressions.length === 0 ? runtime?.(runsOnOf(job)) : undefined;
-    return stepsOf(job).flatMap((step) =>
-      unquotedIn(step, of ?? "bash")
+    const runsOn = chainOf(job)?.runsOn;
+    const of = runsOn?.expressions.length === 0 ? runtime?.(runsOn.text) : undefined;
+    return stepsOf(job).flatMap((step) => {
+      const { run, shell } = scriptOf(step);
+      return unquotedValues(run, shell ?? languageOf(run.text, of ?? "bash"))
         .filter((expression) => mayHaveSpaces(expression, job, plan.inputs))
-        .map(({ start }) => located(under(step.path, "run"), scriptOf(step).text, start, problem)),
-    );
+        .map(({ start }) => located(under(step.path, "run"), run.text, start, problem));
+    });
   });
-}
-
-function unquotedIn({ work }: StepPlan, runtime: ReturnType<NonNullable<Where["languageOf"]>>): readonly Expression[] {
-  return work.kind === "run" ? unquotedValues(work.run, work.shell ?? languageOf(work.run.text, runtime)) : [];
 }
 
 /** Members of contexts whose values are always one word. */

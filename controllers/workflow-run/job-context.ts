@@ -4,7 +4,7 @@ import { childWorkspaceName } from "#workflows/child-workspace.ts";
 import { type EnvResult, evaluateEnv } from "#workflows/env.ts";
 import type { ContextValues, Evaluated } from "#workflows/expressions/evaluate.ts";
 import { planOf } from "#workflows/matrix.ts";
-import type { JobPlan, WorkflowPlan } from "#workflows/plan.ts";
+import { chainOf, type JobPlan, type WorkflowPlan } from "#workflows/plan.ts";
 import { runtimeName } from "#workflows/runtime-name.ts";
 import { headValues, type Instance, memberOf, type RunValues, runValues } from "#workflows/values.ts";
 import type { Found, Seen } from "./seen.ts";
@@ -55,8 +55,8 @@ export function headOf({ job, jobs, values, instance }: JobContext): ContextValu
 
 /** The name of the Runtime of the job. */
 export function runtimeNameOf(context: JobContext): Evaluated {
-  const { work } = context.job;
-  if (work.kind !== "steps") return { ok: false, message: "it has no steps" };
+  const work = chainOf(context.job);
+  if (work === undefined) return { ok: false, message: "it has no steps" };
   if (work.runsOn.expressions.length === 0) return { ok: true, value: work.runsOn.text };
   return runtimeName(work.runsOn, headOf(context), work.isImage);
 }

@@ -7,6 +7,7 @@ import type { JobWorkflowEvent } from "#machines/job-workflow.ts";
 import { notSucceeded } from "#machines/lib/text.ts";
 import { childWorkflowRun, childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
+import { callOf } from "#workflows/plan.ts";
 import { type Budget, bytesOf, jobBytes } from "./budget.ts";
 import { nextAttempt, passedOver } from "./failure.ts";
 import { headOf, type JobContext } from "./job-context.ts";
@@ -57,9 +58,8 @@ type Given =
 
 /** The values that the job hands to the Workflow. */
 function inputsOf(context: JobContext): Given {
-  const { work } = context.job;
   const inputs: [string, string][] = [];
-  for (const [name, template] of work.kind === "workflow" ? work.with : []) {
+  for (const [name, template] of callOf(context.job)?.with ?? []) {
     const result = evaluateTemplate(template, headOf(context));
     if (!result.ok) return { ok: false, message: `with "${name}": ${result.message}` };
     inputs.push([name, result.value]);
@@ -74,8 +74,8 @@ export function buildCall(
 ): New<WorkflowRun> | undefined {
   const { seen, job } = context;
   const given = inputsOf(context);
-  if (job.work.kind !== "workflow" || !given.ok) return undefined;
-  const { workflow } = job.work;
+  const workflow = callOf(job)?.workflow;
+  if (workflow === undefined || !given.ok) return undefined;
   return childWorkflowRun({
     owner: seen.run,
     job: job.id,

@@ -73,7 +73,7 @@ export const equivalents: readonly Equivalent[] = [
   },
   {
     file: "controllers/workflow-run/observe-call.ts",
-    line: 'for (const [name, template] of work.kind === "workflow" ? work.with : []) {',
+    line: "for (const [name, template] of callOf(context.job)?.with ?? []) {",
     replacements: ['["Stryker was here"]'],
     why: forTypes,
   },
@@ -109,7 +109,7 @@ export const equivalents: readonly Equivalent[] = [
   },
   {
     file: "controllers/workflow-run/actions/gates.ts",
-    line: 'if (work.kind !== "gate" || job.steps?.[index]?.phase !== "Suspended") continue;',
+    line: 'if (work === undefined || job.steps?.[index]?.phase !== "Suspended") continue;',
     replacements: ["false"],
     why: forTypes,
   },

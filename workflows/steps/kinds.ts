@@ -1,7 +1,7 @@
 import type { StepSpec } from "#api/kinds/job.ts";
-import { forbidden, invalid, required } from "#api/validation/rule.ts";
-import { type FieldError, listOf, under } from "../field-error.ts";
-import type { ScriptWork, StepPlan } from "../plan.ts";
+import { invalid, required } from "#api/validation/rule.ts";
+import { foreignErrors, listOf } from "../field-error.ts";
+import { noScript, type StepPlan } from "../plan.ts";
 import { actionStep } from "./action.ts";
 import { gateStep } from "./gate.ts";
 import type { Around, CompiledWork, StepKind } from "./kind.ts";
@@ -24,25 +24,19 @@ export function stepKind<W extends Work>(work: W): StepKind<W> {
   return byWork[work.kind] as StepKind<Work> as StepKind<W>;
 }
 
-const nothing: ScriptWork = { kind: "run", run: { text: "", expressions: [] } };
-
 /** Compiles what a step does. */
 export function compileWork(spec: StepSpec, around: Around): CompiledWork<Work> {
   const { path } = around;
   const [field, ...more] = fields.filter((key) => spec[key] !== undefined);
   const advice = "Write exactly one of run, uses and suspend.";
   if (field === undefined)
-    return { work: nothing, errors: [required(path, `step "${spec.name}" does nothing`, advice)] };
+    return { work: noScript, errors: [required(path, `step "${spec.name}" does nothing`, advice)] };
   if (more.length > 0) {
     const message = `step "${spec.name}" has ${listOf([field, ...more])} at once`;
-    return { work: nothing, errors: [invalid(path, message, advice)] };
+    return { work: noScript, errors: [invalid(path, message, advice)] };
   }
   const { foreign, compile } = byField[field];
-  const misplaced = Object.entries(foreign).flatMap(([name, instead]): FieldError[] =>
-    spec[name as keyof StepSpec] === undefined
-      ? []
-      : [forbidden(under(path, name), `a step with ${field} has no ${name}`, instead)],
-  );
+  const misplaced = foreignErrors(spec, foreign, `a step with ${field}`, path);
   const { work, errors } = compile(spec, around);
   return { work, errors: [...misplaced, ...errors] };
 }

@@ -9,7 +9,7 @@ import {
   type NodeFieldSelector,
   parseNodeFieldSelector,
 } from "#workflows/node-field-selector.ts";
-import { type GateWork, stepsOf, type WorkflowPlan } from "#workflows/plan.ts";
+import { type GateWork, gateOf, stepsOf, type WorkflowPlan } from "#workflows/plan.ts";
 import { refuse, type Verdict } from "./verdict.ts";
 
 /** A gate that waits. */
@@ -28,8 +28,10 @@ export function activeGates({ context }: WorkflowRunSnapshot, plan: WorkflowPlan
   for (const [jobId, job] of Object.entries(context.status.jobs ?? {})) {
     const jobPlan = planOf(plan, jobId);
     if (jobPlan === undefined || job.phase !== "Suspended") continue;
-    for (const { name, index, work } of stepsOf(jobPlan)) {
-      if (work.kind !== "gate" || job.steps?.[index]?.phase !== "Suspended") continue;
+    for (const step of stepsOf(jobPlan)) {
+      const { name, index } = step;
+      const work = gateOf(step);
+      if (work === undefined || job.steps?.[index]?.phase !== "Suspended") continue;
       const phase = "Suspended";
       const node = { name: `${jobId}/${name}`, job: jobPlan.id, step: name, displayName: name, phase, type: "Gate" };
       found.push({ jobId, index, work, node });

@@ -55,7 +55,7 @@ export function observeAction(input: ActionContext, step: StepStatus): StepActio
 /** When a step that uses an Action is out of time; undefined without a limit, and when it is not at work. */
 export function actionDeadline(plan: StepPlan, step: StepStatus): number | undefined {
   const start = parseTime(step.startTime);
-  if (plan.work.kind !== "action" || step.phase !== "Running") return undefined;
+  if (step.phase !== "Running") return undefined;
   return plan.timeoutMs === undefined || start === undefined ? undefined : start + plan.timeoutMs;
 }
 

@@ -5,7 +5,7 @@ import { type Env, type EnvResult, evaluateEnv } from "#workflows/env.ts";
 import { type ContextValues, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 import { inputValues } from "#workflows/inputs.ts";
-import { type ActionWork, type StepPlan, stepsOf } from "#workflows/plan.ts";
+import { type ActionWork, actionOf, type StepPlan, stepsOf } from "#workflows/plan.ts";
 import { type Result, stepsValues } from "#workflows/values.ts";
 import { envOf, headOf, type JobContext } from "../job-context.ts";
 
@@ -47,8 +47,8 @@ export function placeOf(
   const outer = jobPlace(context, job);
   const user = outer.plans.find(({ name }) => name === parent);
   const status = outer.steps.find(({ name }) => name === parent);
-  const place =
-    user?.work.kind === "action" && status !== undefined ? actionPlace(outer, user, user.work, status) : outer;
+  const work = user && actionOf(user);
+  const place = user && work && status ? actionPlace(outer, user, work, status) : outer;
   const plan = place.plans.find(({ name }) => name === step);
   return plan && { place, plan };
 }

@@ -1,0 +1,37 @@
+import type { Work } from "#api/work.ts";
+import { compileWith } from "../compile-with.ts";
+import { under } from "../field-error.ts";
+import type { PlainJob } from "../plain/model.ts";
+import type { WorkflowWork } from "../plan.ts";
+import type { CompiledWork } from "../steps/kind.ts";
+import { checkUsedName } from "../used-name.ts";
+import { useErrors } from "../uses.ts";
+import type { Around, JobKind } from "./kind.ts";
+
+/** A job with `uses`: a Workflow, which becomes a child WorkflowRun. */
+export const callJob: JobKind<WorkflowWork> = {
+  foreign: {
+    "runs-on": "Leave it out: the jobs of the Workflow say where they run.",
+    env: "Hand values over with `with`; the Workflow has an env of its own.",
+    outputs: "Leave it out: the job has the outputs of the Workflow.",
+    timeout: "Write timeout at the jobs and steps of the Workflow.",
+  },
+  inheritsEnv: false,
+  compile,
+  templates: (work) => [...work.with.values()],
+};
+
+function* compile(job: PlainJob, { path, scopes, workflow }: Around): Work<CompiledWork<WorkflowWork>> {
+  const { uses: name = "" } = job;
+  const wrong = checkUsedName("Workflow", name, under(path, "uses"));
+  if (wrong.length > 0) return { work: { kind: "workflow", workflow: name, with: new Map() }, errors: wrong };
+  // Compiling what is used may be long work: others get their turn before it.
+  yield;
+  const used = workflow.uses.workflow(name);
+  const inputs = used.kind === "plan" ? used.plan.inputs : undefined;
+  const { with: values, errors } = compileWith(job.with, inputs, `Workflow "${name}"`, scopes.head, path);
+  return {
+    work: { kind: "workflow", workflow: name, with: values },
+    errors: [...useErrors(used, under(path, "uses")), ...errors],
+  };
+}

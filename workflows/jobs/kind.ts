@@ -1,0 +1,39 @@
+import type { Work } from "#api/work.ts";
+import type { Template } from "../expressions/compile.ts";
+import type { JobScopes } from "../expressions/scopes.ts";
+import type { JobGraph } from "../graph.ts";
+import type { PlainJob } from "../plain/model.ts";
+import type { Where } from "../plan.ts";
+import type { CompiledWork } from "../steps/kind.ts";
+import type { Uses } from "../uses.ts";
+
+/** What the jobs of a workflow stand in. */
+export interface Workflow {
+  readonly jobs: Readonly<Record<string, PlainJob>>;
+  readonly graph: JobGraph;
+  /** Names of its inputs and of its variables. */
+  readonly inputs: readonly string[];
+  readonly variables: readonly string[];
+  readonly uses: Uses;
+  readonly where: Where;
+}
+
+/** What the work of a job stands in. */
+export interface Around {
+  readonly id: string;
+  /** Path of the job. */
+  readonly path: string;
+  readonly scopes: JobScopes;
+  readonly workflow: Workflow;
+}
+
+/** One kind of job: all that the language of workflows knows of it. */
+export interface JobKind<JobWork> {
+  /** Fields of a job that mean nothing here, and what to do instead. */
+  readonly foreign: Readonly<Partial<Record<keyof PlainJob, string>>>;
+  /** Whether it has the variables of the workflow. */
+  readonly inheritsEnv: boolean;
+  compile(spec: PlainJob, around: Around): Work<CompiledWork<JobWork>>;
+  /** All texts of it that may have expressions, without those of its steps. */
+  templates(work: JobWork): readonly Template[];
+}

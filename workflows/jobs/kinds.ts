@@ -1,0 +1,39 @@
+import { invalid, required } from "#api/validation/rule.ts";
+import type { Work } from "#api/work.ts";
+import { foreignErrors, under } from "../field-error.ts";
+import type { PlainJob } from "../plain/model.ts";
+import type { JobPlan, StepsWork } from "../plan.ts";
+import type { CompiledWork } from "../steps/kind.ts";
+import { callJob } from "./call.ts";
+import type { Around, JobKind } from "./kind.ts";
+import { stepsJob } from "./steps.ts";
+
+type JobWork = JobPlan["work"];
+
+/** All kinds of jobs, by the field of the job that says which one it is. */
+const byField = { steps: stepsJob, uses: callJob } as const;
+const fields = Object.keys(byField) as (keyof typeof byField)[];
+
+const byWork: { readonly [Kind in JobWork["kind"]]: JobKind<Extract<JobWork, { kind: Kind }>> } = {
+  steps: stepsJob,
+  workflow: callJob,
+};
+
+/** The kind of a job that compiled. */
+export const jobKind = (work: JobWork): JobKind<JobWork> => byWork[work.kind];
+
+const nothing: StepsWork = { kind: "steps", runsOn: { text: "", expressions: [] }, steps: [] };
+
+/** Compiles what a job does. */
+export function* compileJobWork(spec: PlainJob, around: Around): Work<CompiledWork<JobWork>> {
+  const { id, path } = around;
+  const [field, ...more] = fields.filter((key) => spec[key] !== undefined);
+  const advice = "Write exactly one of steps and uses.";
+  if (field === undefined)
+    return { work: nothing, errors: [required(under(path, "steps"), `job "${id}" has no steps`, advice)] };
+  if (more.length > 0)
+    return { work: nothing, errors: [invalid(path, `job "${id}" has steps and uses at once`, advice)] };
+  const kind: JobKind<JobWork> = byField[field];
+  const { work, errors } = yield* kind.compile(spec, around);
+  return { work, errors: [...foreignErrors(spec, kind.foreign, `a job with ${field}`, path), ...errors] };
+}

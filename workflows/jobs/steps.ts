@@ -1,0 +1,48 @@
+import { invalid, required } from "#api/validation/rule.ts";
+import type { Work } from "#api/work.ts";
+import { compileSteps } from "../compile-steps.ts";
+import { compileTemplate } from "../expressions/compile.ts";
+import { type FieldError, under } from "../field-error.ts";
+import type { PlainJob } from "../plain/model.ts";
+import type { StepPlan, StepsWork } from "../plan.ts";
+import { checkArtifacts } from "../references.ts";
+import { runtimeFor, runtimeName } from "../runtime-name.ts";
+import type { CompiledWork } from "../steps/kind.ts";
+import type { Around, JobKind } from "./kind.ts";
+
+/** A job with `steps`: a chain of them on one Runtime. */
+export const stepsJob: JobKind<StepsWork> = {
+  foreign: { with: "Set variables with env; with hands values to a Workflow." },
+  inheritsEnv: true,
+  compile,
+  templates: ({ runsOn }) => [runsOn],
+};
+
+function* compile(job: PlainJob, { id, path, scopes, workflow }: Around): Work<CompiledWork<StepsWork>> {
+  const { jobs, graph, where, uses } = workflow;
+  const specs = job.steps ?? [];
+  const errors: FieldError[] = [];
+  const isImage = job.container !== undefined;
+  const at = under(path, isImage ? "container" : "runs-on");
+  const name = job["runs-on"] && runtimeFor(job["runs-on"], isImage);
+  if (name === undefined) {
+    errors.push(required(at, `job "${id}" names no Runtime`, "Write runs-on with the name of a Runtime."));
+  }
+  const { template: runsOn, errors: faults } = compileTemplate(name ?? "", scopes.head, at);
+  errors.push(...faults);
+  if (name !== undefined && runsOn.expressions.length === 0 && faults.length === 0) {
+    const known = runtimeName(runsOn, {});
+    if (!known.ok) errors.push(invalid(at, known.message, "Write the name of a Runtime."));
+  }
+  const runtime = name === undefined || runsOn.expressions.length > 0 ? undefined : where.languageOf?.(name);
+  const { steps, errors: stepErrors } = yield* compileSteps(specs, { path, runtime, scopes: scopes.step, uses });
+  errors.push(...stepErrors);
+  const withArtifacts = steps.map((step): StepPlan => {
+    const spec = specs[step.index];
+    if (spec?.artifacts === undefined) return step;
+    const { references, errors: wrong } = checkArtifacts(spec, id, step.path, { jobs, graph }, scopes.head);
+    errors.push(...wrong);
+    return { ...step, artifacts: references };
+  });
+  return { work: { kind: "steps", runsOn, ...(isImage && { isImage }), steps: withArtifacts }, errors };
+}
