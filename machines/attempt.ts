@@ -1,33 +1,18 @@
-import { assign, emit, type SnapshotFrom, setup } from "xstate";
+import { emit, type SnapshotFrom, setup } from "xstate";
 import type { RunStatus } from "#api/kinds/run.ts";
 import { parseTime } from "#api/time.ts";
 import type { AttemptEffect, AttemptEvent } from "./attempt-events.ts";
-import {
-  type AttemptOutcome,
-  executorRestarted,
-  exitOutcome,
-  failure,
-  noOutcome,
-  success,
-  wasCutShort,
-  withOutputs,
-  withoutOutputs,
-} from "./attempt-outcome.ts";
+import * as moves from "./attempt-moves.ts";
+import { noOutcome, wasCutShort } from "./attempt-outcome.ts";
 import { flatten } from "./lib/flatten.ts";
 import type { TransitionMeta } from "./lib/meta.ts";
+import { remember } from "./lib/write.ts";
 
 export type { AttemptEffect, AttemptEvent };
 
-export interface AttemptContext {
-  /** Read after a good exit, reported with the artifacts. */
-  outputs?: Record<string, string> | undefined;
-  /** What the Run will be told; absent as long as that is open, or when it must not be told anything any more. */
-  outcome?: AttemptOutcome | undefined;
-}
-
 const base = setup({
   types: {
-    context: {} as AttemptContext,
+    context: {} as moves.AttemptContext,
     events: {} as AttemptEvent,
     emitted: {} as AttemptEffect,
     tags: {} as "terminal",
@@ -70,13 +55,13 @@ const chart = base.createStateConfig({
         },
         REFUSE: {
           target: "Reporting",
-          actions: [assign(({ event }) => ({ outcome: { kind: "HandedBack", message: event.message } })), "report"],
+          actions: [remember(moves.handBack), "report"],
           description: "The Pod has no room or takes no new work: the Run is handed back.",
           meta: { writer: "agent", reason: "HandedBack" },
         },
         CANCEL: {
           target: "Reporting",
-          actions: [assign(({ event }) => ({ outcome: { kind: "Cancelled", message: event.message } })), "report"],
+          actions: [remember(moves.cancel), "report"],
           description: "Termination was asked for before the claim.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
@@ -96,7 +81,7 @@ const chart = base.createStateConfig({
           },
           {
             target: "Killing",
-            actions: [assign({ outcome: executorRestarted }), "kill"],
+            actions: [remember(moves.lose), "kill"],
             description: "After a restart: the executor has restarted too, so nobody knows what became of the program.",
             meta: { writer: "agent", reason: "AttemptLost" },
           },
@@ -142,7 +127,7 @@ const chart = base.createStateConfig({
                 },
                 FAILED: {
                   target: "Reporting",
-                  actions: [assign(({ event }) => ({ outcome: failure(event) })), "report"],
+                  actions: [remember(moves.fail), "report"],
                   description: "No source, no workspace or no Secret.",
                   meta: {
                     writer: "agent",
@@ -162,7 +147,7 @@ const chart = base.createStateConfig({
                 },
                 FAILED: {
                   target: "Reporting",
-                  actions: [assign(({ event }) => ({ outcome: failure(event) })), "report"],
+                  actions: [remember(moves.fail), "report"],
                   description: "An artifact input is missing, wrong or unsafe, or the store is down.",
                   meta: { writer: "agent", reason: ["ArtifactInputFailed", "ArtifactStoreUnavailable"] },
                 },
@@ -194,7 +179,7 @@ const chart = base.createStateConfig({
                       },
                       {
                         target: "Salvaging",
-                        actions: [assign(({ event }) => ({ outcome: exitOutcome(event) })), "collect"],
+                        actions: [remember(moves.exitBadly), "collect"],
                         description: "Another exit code: the attempt failed. What it wrote before is read.",
                         meta: { writer: "agent", reason: ["ExitNonZero", "OutOfMemory"] },
                       },
@@ -205,7 +190,7 @@ const chart = base.createStateConfig({
               on: {
                 FAILED: {
                   target: "Killing",
-                  actions: [assign(({ event }) => ({ outcome: failure(event) })), "kill"],
+                  actions: [remember(moves.fail), "kill"],
                   description:
                     "It did not start, or the executor does not know it any more: what may be left is ended first.",
                   meta: { writer: "agent", reason: ["StartFailed", "AttemptLost", "OutOfMemory", "PodOutOfMemory"] },
@@ -216,10 +201,7 @@ const chart = base.createStateConfig({
           on: {
             TIMEOUT: {
               target: "Killing",
-              actions: [
-                assign(({ event }) => ({ outcome: { kind: "Failed", reason: "Timeout", message: event.message } })),
-                "kill",
-              ],
+              actions: [remember(moves.timeOut), "kill"],
               description: "The attempt ran longer than spec.timeout: whatever is at work is ended first.",
               meta: { writer: "agent", reason: "Timeout" },
             },
@@ -232,20 +214,20 @@ const chart = base.createStateConfig({
               {
                 guard: { type: "leftArtifacts", params: ({ event }) => event },
                 target: "Uploading",
-                actions: [assign(({ event }) => ({ outputs: event.outputs })), "upload"],
+                actions: [remember(moves.keepOutputs), "upload"],
                 description: "There are artifacts to store.",
                 meta: { writer: "agent" },
               },
               {
                 target: "Reporting",
-                actions: [assign(({ event }) => ({ outcome: success(event.outputs, []) })), "report"],
+                actions: [remember(moves.succeed), "report"],
                 description: "There are none.",
                 meta: { writer: "agent" },
               },
             ],
             FAILED: {
               target: "Reporting",
-              actions: [assign(({ event }) => ({ outcome: { ...failure(event), exitCode: 0 } })), "report"],
+              actions: [remember(moves.failToCollect), "report"],
               description: "Outputs or artifacts break a rule or a limit.",
               meta: { writer: "agent", reason: ["OutputsInvalid", "OutputsTooLarge", "ArtifactInvalid"] },
             },
@@ -256,21 +238,13 @@ const chart = base.createStateConfig({
           on: {
             UPLOADED: {
               target: "Reporting",
-              actions: [
-                assign(({ context, event }) => ({ outcome: success(context.outputs ?? {}, event.artifactRefs) })),
-                "report",
-              ],
+              actions: [remember(moves.succeedWithArtifacts), "report"],
               description: "All artifacts are stored.",
               meta: { writer: "agent" },
             },
             FAILED: {
               target: "Reporting",
-              actions: [
-                assign(({ context, event }) => ({
-                  outcome: withOutputs({ ...failure(event), exitCode: 0 }, context.outputs ?? {}),
-                })),
-                "report",
-              ],
+              actions: [remember(moves.failToUpload), "report"],
               description: "An artifact breaks a rule or a limit, or the store did not answer in time.",
               meta: { writer: "agent", reason: ["ArtifactInvalid", "ArtifactStoreUnavailable"] },
             },
@@ -280,13 +254,13 @@ const chart = base.createStateConfig({
       on: {
         CANCEL: {
           target: "Killing",
-          actions: [assign(({ event }) => ({ outcome: { kind: "Cancelled", message: event.message } })), "kill"],
+          actions: [remember(moves.cancel), "kill"],
           description: "Termination was asked for: whatever is at work is ended first.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
         FENCED: {
           target: "Killing",
-          actions: [assign({ outcome: undefined }), "kill"],
+          actions: [remember(moves.tellNothing), "kill"],
           description: "The Run is not ours any more: whatever is at work is ended, and nothing is reported.",
           meta: { writer: "agent" },
         },
@@ -320,7 +294,7 @@ const chart = base.createStateConfig({
         ],
         FENCED: {
           guard: "hasOutcome",
-          actions: assign({ outcome: undefined }),
+          actions: remember(moves.tellNothing),
           description: "The Run is not ours any more: nothing will be reported.",
           meta: { writer: "agent" },
         },
@@ -332,19 +306,13 @@ const chart = base.createStateConfig({
       on: {
         COLLECTED: {
           target: "Reporting",
-          actions: [
-            assign(({ context, event }) => ({ outcome: withOutputs(context.outcome, event.outputs) })),
-            "report",
-          ],
+          actions: [remember(moves.salvage), "report"],
           description: "The outputs that it wrote are known.",
           meta: { writer: "agent" },
         },
         FAILED: {
           target: "Reporting",
-          actions: [
-            assign(({ context, event }) => ({ outcome: withoutOutputs(context.outcome, event.message) })),
-            "report",
-          ],
+          actions: [remember(moves.failToSalvage), "report"],
           description: "Its outputs break a rule or a limit: the message says so, the reason stays.",
           meta: { writer: "agent" },
         },

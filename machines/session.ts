@@ -1,5 +1,6 @@
-import { assign, emit, type SnapshotFrom, setup } from "xstate";
+import { emit, type SnapshotFrom, setup } from "xstate";
 import type { TransitionMeta } from "./lib/meta.ts";
+import { remember } from "./lib/write.ts";
 
 /** Every event is the agent's: the answer to an effect, or what it sees of the Run, its clients and the clock. */
 export type SessionEvent =
@@ -25,6 +26,8 @@ export interface SessionContext {
   /** Why it ends, for people. */
   message?: string;
 }
+
+const why = (_: SessionContext, { message }: { message: string }): SessionContext => ({ message });
 
 const base = setup({
   types: {
@@ -66,13 +69,13 @@ export const sessionMachine = base.createMachine({
       on: {
         DRAIN: {
           target: "Draining",
-          actions: [assign(({ event }) => ({ message: event.message })), "finalize"],
+          actions: [remember(why), "finalize"],
           description: "A drain was asked for: nothing new is taken.",
           meta: { writer: "agent", reason: "Finalizing" },
         },
         EXPIRE: {
           target: "Expired",
-          actions: [assign(({ event }) => ({ message: event.message })), "expire"],
+          actions: [remember(why), "expire"],
           description: "Nobody uses it any more.",
           meta: { writer: "agent", reason: "Timeout" },
         },

@@ -22,3 +22,13 @@ export function write<Status extends object, Event extends object, const Also ex
   }));
   return action as Writes<Status, Omit<Event, keyof Also>>;
 }
+
+/** As {@link write}, in a chart that has no stored status: `move` says what changes in its context. */
+export function remember<Context extends object, Event extends object>(
+  move: (context: Context, event: Event) => Partial<NoInfer<Context>>,
+): (args: { readonly context: Context; readonly event: Event }, params: undefined) => void {
+  const action: unknown = assign(({ context, event }: { context: Context; event: AnyEventObject }) =>
+    move(context, event as object as Event),
+  );
+  return action as ReturnType<typeof remember<Context, Event>>;
+}

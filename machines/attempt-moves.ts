@@ -1,0 +1,45 @@
+/** What the transitions of an attempt keep in mind. */
+import type { AttemptEvent } from "./attempt-events.ts";
+import {
+  type AttemptOutcome,
+  executorRestarted,
+  exitOutcome,
+  failure,
+  success,
+  withOutputs,
+  withoutOutputs,
+} from "./attempt-outcome.ts";
+
+export interface AttemptContext {
+  /** Read after a good exit, reported with the artifacts. */
+  outputs?: Record<string, string> | undefined;
+  /** What the Run will be told; absent as long as that is open, or when it must not be told anything any more. */
+  outcome?: AttemptOutcome | undefined;
+}
+
+type Move<Type> = (context: AttemptContext, event: Extract<AttemptEvent, { type: Type }>) => AttemptContext;
+
+export const handBack: Move<"REFUSE"> = (_, { message }) => ({ outcome: { kind: "HandedBack", message } });
+export const cancel: Move<"CANCEL"> = (_, { message }) => ({ outcome: { kind: "Cancelled", message } });
+export const timeOut: Move<"TIMEOUT"> = (_, { message }) => ({ outcome: failure({ reason: "Timeout", message }) });
+export const lose: Move<"RESUME"> = () => ({ outcome: executorRestarted });
+export const tellNothing: Move<"FENCED"> = () => ({ outcome: undefined });
+export const fail: Move<"FAILED"> = (_, event) => ({ outcome: failure(event) });
+export const exitBadly: Move<"EXIT"> = (_, event) => ({ outcome: exitOutcome(event) });
+
+export const keepOutputs: Move<"COLLECTED"> = (_, { outputs }) => ({ outputs });
+export const succeed: Move<"COLLECTED"> = (_, { outputs }) => ({ outcome: success(outputs, []) });
+export const succeedWithArtifacts: Move<"UPLOADED"> = ({ outputs = {} }, { artifactRefs }) => ({
+  outcome: success(outputs, artifactRefs),
+});
+
+/** The program has ended well; what it left is at fault. */
+export const failToCollect: Move<"FAILED"> = (_, event) => ({ outcome: { ...failure(event), exitCode: 0 } });
+export const failToUpload: Move<"FAILED"> = ({ outputs = {} }, event) => ({
+  outcome: withOutputs({ ...failure(event), exitCode: 0 }, outputs),
+});
+
+export const salvage: Move<"COLLECTED"> = ({ outcome }, { outputs }) => ({ outcome: withOutputs(outcome, outputs) });
+export const failToSalvage: Move<"FAILED"> = ({ outcome }, { message }) => ({
+  outcome: withoutOutputs(outcome, message),
+});
