@@ -131,8 +131,8 @@ const workflow = {
     "The message lists what there is; write it to KRUNTIME_ARTIFACTS_DIR in the producing job.",
   ],
   ArtifactAmbiguous: [
-    "Two instances of a matrix produced an artifact of one name.",
-    "Give the artifacts of the instances different names.",
+    "Two instances of a matrix produced an artifact of one name, or more than 32 fit the patterns of a step.",
+    "Give the artifacts of the instances different names, or take them in several steps.",
   ],
   ArtifactStoreMismatch: [
     "Producer and consumer have no artifact store in common.",

@@ -258,12 +258,17 @@ spec:
                                   - path
                                 properties:
                                   from:
-                                    description: "`jobs.JOB.artifacts.NAME` of a job in `needs`."
+                                    description: "`jobs.JOB.artifacts.NAME` of a job in `needs`, or `jobs.JOB.artifacts` for all that it has."
                                     type: string
-                                    pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$
+                                    pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts(\..+)?$
+                                    maxLength: 512
+                                  pattern:
+                                    description: "With `jobs.JOB.artifacts`: only those whose name fits. `*` is any text, `?` one character."
+                                    type: string
+                                    minLength: 1
                                     maxLength: 512
                                   path:
-                                    description: Where to put it, below the working directory.
+                                    description: Where to put it, below the working directory; for several their directory.
                                     type: string
                                     pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1

@@ -219,3 +219,42 @@ test("artifacts of a matrix are those of its instances, and a name stands once",
     message: expect.stringMatching(/which has b$/),
   });
 });
+
+const collector = (pattern: string) =>
+  job("report", "bash", [[{ job: "test", name: plain(pattern), isPattern: true, path: "in" }]]);
+const leaving = (phase: JobStatus["phase"], ...names: string[]): JobStatus => ({
+  phase,
+  artifacts: Object.fromEntries(names.map((name) => [name, ref(name)])),
+});
+const matrixOf = (...instances: JobStatus[]) => ({
+  test: { phase: "Failed" as const, instances: instances.length },
+  ...Object.fromEntries(instances.map((status, index) => [`test.${index}`, status])),
+});
+
+test.each([
+  ["*", ["in/cover.b", "in/log-a", "in/log-bb"]],
+  ["log-*", ["in/log-a", "in/log-bb"]],
+  ["log-?", ["in/log-a"]],
+  ["*o*b", ["in/cover.b", "in/log-bb"]],
+  ["cover.b*", ["in/cover.b"]],
+  ["log.a", undefined],
+])("the pattern %s takes what fits, also of instances that failed", (pattern, paths) => {
+  const jobs = matrixOf(leaving("Succeeded", "log-a"), leaving("Failed", "log-bb", "cover.b"), leaving("Skipped"));
+  const found = resolveArtifacts(collector(pattern), jobs, {});
+  expect(found.ok && found.inputs.get("s0")?.map(({ path }) => path)).toEqual(paths);
+});
+
+test.each([
+  ["two of one name", matrixOf(leaving("Succeeded", "a"), leaving("Succeeded", "a")), '"test.0" and "test.1" have one'],
+  [
+    "more than a Run takes",
+    { test: leaving("Succeeded", ...Array.from({ length: 33 }, (_, n) => `a${n}`)) },
+    "33 artifacts, more than 32",
+  ],
+])("a pattern that finds %s fails the job", (_, jobs, said) => {
+  expect(resolveArtifacts(collector("*"), jobs, {})).toEqual({
+    ok: false,
+    reason: "ArtifactAmbiguous",
+    message: expect.stringContaining(said),
+  });
+});

@@ -1,25 +1,33 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import type { RunArtifactInput } from "#api/kinds/run.ts";
+import { type RunArtifactInput, RunSpec } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { boundOf } from "#api/schema.ts";
 import { places } from "#stores/places.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { listOf } from "./field-error.ts";
 import { instanceKey } from "./matrix.ts";
 import { type JobPlan, runsOnOf, stepsOf } from "./plan.ts";
-import { checkArtifactName } from "./references.ts";
+import { type ArtifactReference, checkArtifactName, fitsPattern } from "./references.ts";
 import { memberOf } from "./values.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>> | undefined;
 
+interface Fault {
+  readonly ok: false;
+  readonly reason: "ArtifactMissing" | "ArtifactAmbiguous" | "ExpressionFailed";
+  readonly message: string;
+}
+
+/** The inputs of each step that takes artifacts, by the name of the step. */
 export type ArtifactInputs =
-  /** The inputs of each step that takes artifacts, by the name of the step. */
   | { readonly ok: true; readonly inputs: ReadonlyMap<string, readonly RunArtifactInput[]> }
-  | {
-      readonly ok: false;
-      readonly reason: "ArtifactMissing" | "ArtifactAmbiguous" | "ExpressionFailed";
-      readonly message: string;
-    };
+  | Fault;
+
+const fault = (reason: Fault["reason"], message: string): Fault => ({ ok: false, reason, message });
+
+/** Most inputs of a Run. */
+const maxInputs = boundOf(RunSpec.properties.artifactInputs);
 
 /**
  * Resolves all artifacts that the steps of a job take, before its first Run. A name that is not there will not come any more: the
@@ -31,35 +39,52 @@ export type ArtifactInputs =
 export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues): ArtifactInputs {
   const inputs = new Map<string, RunArtifactInput[]>();
   for (const step of stepsOf(job)) {
-    for (const { job: producer, name: template, path } of step.artifacts) {
-      const status = memberOf(jobs, producer);
-      const known = evaluateTemplate(template, values);
-      const wrong = known.ok ? checkArtifactName(known.value)?.message : known.message;
-      if (!known.ok || wrong !== undefined) {
-        const message = `step "${step.name}" takes an artifact of job "${producer}": ${wrong}`;
-        return { ok: false, reason: "ExpressionFailed", message };
-      }
-      const name = known.value;
-      const where = `step "${step.name}" takes artifact "${name}" of job "${producer}"`;
-      if (status?.phase !== "Succeeded") {
-        const message = `${where}, which did not succeed (${status?.phase ?? "Waiting"})`;
-        return { ok: false, reason: "ArtifactMissing", message };
-      }
-      const sources = sourcesOf(producer, status, jobs);
-      const [found, second] = sources.filter((source) => memberOf(source.artifacts, name) !== undefined);
-      const ref = memberOf(found?.artifacts, name);
-      if (found === undefined || ref === undefined) {
-        const names = new Set(sources.flatMap(({ artifacts }) => Object.keys(artifacts)));
-        return { ok: false, reason: "ArtifactMissing", message: `${where}, which has ${listOf([...names].sort())}` };
-      }
-      if (second !== undefined) {
-        const message = `${where}, and jobs "${found.id}" and "${second.id}" have one of that name`;
-        return { ok: false, reason: "ArtifactAmbiguous", message };
-      }
-      inputs.set(step.name, [...(inputs.get(step.name) ?? []), { ref, path }]);
+    const taken: RunArtifactInput[] = [];
+    for (const reference of step.artifacts) {
+      const found = resolve(reference, `step "${step.name}"`, jobs, values);
+      if ("ok" in found) return found;
+      taken.push(...found);
     }
+    if (taken.length > maxInputs) {
+      const message = `step "${step.name}" takes ${taken.length} artifacts, more than ${maxInputs}: share them among several steps`;
+      return fault("ArtifactAmbiguous", message);
+    }
+    if (taken.length > 0) inputs.set(step.name, taken);
   }
   return { ok: true, inputs };
+}
+
+/** A pattern takes what there is, however its job has ended: reports of tests that failed, and nothing of a job that was skipped. */
+function resolve(
+  { job: producer, name: template, isPattern, path }: ArtifactReference,
+  step: string,
+  jobs: Jobs,
+  values: ContextValues,
+): RunArtifactInput[] | Fault {
+  const known = evaluateTemplate(template, values);
+  const wrong = known.ok ? checkArtifactName(known.value)?.message : known.message;
+  if (!known.ok || wrong !== undefined)
+    return fault("ExpressionFailed", `${step} takes an artifact of job "${producer}": ${wrong}`);
+  const status = memberOf(jobs, producer) ?? { phase: "Waiting" };
+  const where = (name: string) => `${step} takes artifact "${name}" of job "${producer}"`;
+  if (!isPattern && status.phase !== "Succeeded")
+    return fault("ArtifactMissing", `${where(known.value)}, which did not succeed (${status.phase})`);
+  const sources = sourcesOf(producer, status, jobs);
+  const all = [...new Set(sources.flatMap(({ artifacts }) => Object.keys(artifacts)))].sort();
+  const inputs: RunArtifactInput[] = [];
+  for (const name of isPattern ? all.filter((one) => fitsPattern(one, known.value)) : [known.value]) {
+    const [found, second] = sources.filter((source) => memberOf(source.artifacts, name) !== undefined);
+    const ref = memberOf(found?.artifacts, name);
+    if (found === undefined || ref === undefined)
+      return fault("ArtifactMissing", `${where(name)}, which has ${listOf(all)}`);
+    if (second !== undefined)
+      return fault(
+        "ArtifactAmbiguous",
+        `${where(name)}, and jobs "${found.id}" and "${second.id}" have one of that name`,
+      );
+    inputs.push({ ref, path: isPattern ? `${path}/${name}` : path });
+  }
+  return inputs;
 }
 
 /** Who keeps the artifacts of a job: the job itself, or the instances of its matrix. */

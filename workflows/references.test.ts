@@ -8,14 +8,14 @@ import { scope } from "./testing/templates.ts";
 
 const plain = { text: "dist.tgz", expressions: [] };
 
-const forms: Record<string, { job: string; name: string } | undefined> = {
+const forms: Record<string, { job: string; name?: string } | undefined> = {
   "jobs.build.artifacts.dist": { job: "build", name: "dist" },
   "jobs.build.artifacts.dist.tgz": { job: "build", name: "dist.tgz" },
   "jobs.a-b_C.artifacts..hidden": { job: "a-b_C", name: ".hidden" },
   "jobs.build.artifacts.a.artifacts.b": { job: "build", name: "a.artifacts.b" },
   "jobs.build.artifacts.with space": { job: "build", name: "with space" },
   "jobs.build.artifacts.": undefined,
-  "jobs.build.artifacts": undefined,
+  "jobs.build.artifacts": { job: "build" },
   "jobs.build.outputs.x": undefined,
   "needs.build.artifacts.x": undefined,
   "jobs.1a.artifacts.x": undefined,
@@ -36,7 +36,7 @@ const jobs: Record<string, JobSpec> = {
 };
 const { graph } = buildGraph(plainJobs({ jobs }), "spec.jobs");
 
-const check = (...artifacts: { from: string; path: string }[]) =>
+const check = (...artifacts: { from: string; pattern?: string; path: string }[]) =>
   checkArtifacts({ name: "s", run: "true", artifacts }, "deploy", "spec.jobs.deploy.steps[0]", { jobs, graph }, scope);
 
 test("artifacts of a direct need are taken", () => {
@@ -52,6 +52,20 @@ test("artifacts of a direct need are taken", () => {
     ],
     errors: [],
   });
+});
+
+test("without a name all that fit are taken; a name and a pattern together are refused", () => {
+  const from = "jobs.build.artifacts";
+  const { references, errors } = check(
+    { from, path: "all" },
+    { from, pattern: "a-*", path: "some" },
+    { from: `${from}.dist`, pattern: "*", path: "one" },
+  );
+  expect(references.map(({ name, isPattern }) => [name.text, isPattern])).toEqual([
+    ["*", true],
+    ["a-*", true],
+  ]);
+  expect(errors.map(({ path }) => path)).toEqual(["spec.jobs.deploy.steps[0].artifacts[2].pattern"]);
 });
 
 const sources: Record<string, { from: string; message: RegExp; advice: RegExp }> = {

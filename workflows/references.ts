@@ -1,6 +1,6 @@
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { checkRelativePath, type PathViolation, pathsOverlap } from "#api/paths.ts";
-import { duplicate, invalid } from "#api/validation/rule.ts";
+import { duplicate, forbidden, invalid } from "#api/validation/rule.ts";
 import { compileTemplate, type Template } from "./expressions/compile.ts";
 import type { Scope } from "./expressions/scopes.ts";
 import { type FieldError, listOf, under } from "./field-error.ts";
@@ -12,20 +12,22 @@ export interface ArtifactReference {
   readonly job: string;
   /** Name of the artifact in that job; known when the job is ready. */
   readonly name: Template;
+  /** The name is a pattern, and `path` the directory of all artifacts that fit it. */
+  readonly isPattern?: true;
   /** Where it goes, relative to the working directory. */
   readonly path: string;
 }
 
-const form = /^jobs\.([A-Za-z][A-Za-z0-9_-]{0,62})\.artifacts\.(.+)$/s;
+const form = /^jobs\.([A-Za-z][A-Za-z0-9_-]{0,62})\.artifacts(?:\.(.+))?$/s;
 
 /**
  * The parts of `jobs.JOB.artifacts.NAME`. A job id has no dot, so everything after `.artifacts.` is the name, dots included.
- * `undefined` when the text has another form.
+ * Without a name all artifacts of the job are meant. `undefined` when the text has another form.
  */
-export function parseArtifactReference(from: string): { job: string; name: string } | undefined {
+export function parseArtifactReference(from: string): { job: string; name?: string } | undefined {
   const match = form.exec(from);
   const [, job, name] = match ?? [];
-  return job === undefined || name === undefined ? undefined : { job, name };
+  return job === undefined ? undefined : { job, ...(name !== undefined && { name }) };
 }
 
 /**
@@ -45,14 +47,19 @@ export function checkArtifacts(
   const references: ArtifactReference[] = [];
   const errors: FieldError[] = [];
   const artifacts = step.artifacts ?? [];
-  for (const [index, { from, path: destination }] of artifacts.entries()) {
+  for (const [index, { from, pattern, path: destination }] of artifacts.entries()) {
     const at = under(path, "artifacts", index);
     const source = checkSource(from, jobId, jobs, graph);
     if ("message" in source) errors.push(invalid(`${at}.from`, source.message, source.advice));
-    else {
-      const { template, errors: faults } = compileTemplate(source.name, scope, `${at}.from`);
+    else if (source.name !== undefined && pattern !== undefined) {
+      const advice = `Write from: jobs.${source.job}.artifacts, or leave pattern out.`;
+      errors.push(forbidden(`${at}.pattern`, "from names one artifact already", advice));
+    } else {
+      const isPattern = source.name === undefined;
+      const field = `${at}.${isPattern ? "pattern" : "from"}`;
+      const { template, errors: faults } = compileTemplate(source.name ?? pattern ?? "*", scope, field);
       errors.push(...faults);
-      references.push({ job: source.job, name: template, path: destination });
+      references.push({ job: source.job, name: template, path: destination, ...(isPattern && { isPattern }) });
     }
     const violation = checkDestination(destination);
     if (violation !== undefined) errors.push(invalid(`${at}.path`, violation.message, violation.advice));
@@ -80,7 +87,7 @@ function checkSource(
   jobId: string,
   jobs: Readonly<Record<string, JobSpec>>,
   graph: JobGraph,
-): { job: string; name: string } | PathViolation {
+): { job: string; name?: string } | PathViolation {
   const reference = parseArtifactReference(from);
   if (reference === undefined) {
     return {
@@ -111,6 +118,21 @@ function checkSource(
       advice: "Take artifacts of jobs with steps; a job with uses hands values over by outputs.",
     };
   }
-  const violation = name.includes("${{") ? undefined : checkArtifactName(name);
-  return violation ?? { job, name };
+  const violation = name === undefined || name.includes("${{") ? undefined : checkArtifactName(name);
+  return violation ?? reference;
+}
+
+/** Whether a name fits a pattern in which `*` is any text and `?` one character. It takes at most their lengths multiplied. */
+export function fitsPattern(name: string, pattern: string): boolean {
+  const [text, wanted] = [[...name], [...pattern]];
+  let [at, next] = [0, 0];
+  /** Behind the last `*`, and how far that reaches. */
+  let star: { next: number; at: number } | undefined;
+  while (at < text.length) {
+    if (wanted[next] === "*") star = { next: ++next, at };
+    else if (wanted[next] === "?" || wanted[next] === text[at]) [at, next] = [at + 1, next + 1];
+    else if (star === undefined) return false;
+    else [at, next] = [++star.at, star.next];
+  }
+  return wanted.slice(next).every((char) => char === "*");
 }

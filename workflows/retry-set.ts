@@ -156,9 +156,9 @@ export function missingArtifact(
   for (const id of set.keys()) {
     const job = plan.jobs.get(id);
     for (const step of job === undefined ? [] : stepsOf(job)) {
-      for (const { job: producer, name: template } of step.artifacts) {
-        // One that is computed is looked for when the job is ready.
-        if (template.expressions.length > 0) continue;
+      for (const { job: producer, name: template, isPattern } of step.artifacts) {
+        // What is computed or a pattern is looked for when the job is ready.
+        if (isPattern || template.expressions.length > 0) continue;
         const name = template.text;
         const why = missingOf(jobs, set.get(producer), producer, name, runUids);
         if (why === undefined) continue;

@@ -66,11 +66,18 @@ export const StepSpec = Type.Object(
       AtomicList(
         Type.Object({
           from: Type.String({
-            description: "`jobs.JOB.artifacts.NAME` of a job in `needs`.",
+            description: "`jobs.JOB.artifacts.NAME` of a job in `needs`, or `jobs.JOB.artifacts` for all that it has.",
             maxLength: 512,
-            pattern: "^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts\\..+$",
+            pattern: "^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts(\\..+)?$",
           }),
-          path: RelativePath("Where to put it, below the working directory."),
+          pattern: Type.Optional(
+            Type.String({
+              description: "With `jobs.JOB.artifacts`: only those whose name fits. `*` is any text, `?` one character.",
+              minLength: 1,
+              maxLength: 512,
+            }),
+          ),
+          path: RelativePath("Where to put it, below the working directory; for several their directory."),
         }),
         { description: "Artifacts of earlier jobs.", maxItems: 32 },
       ),
