@@ -56,6 +56,13 @@ test.each([
     "file/b two words/deep/z/b two words/link/b wild/deep/a.txt",
   ],
   ["an artifact of a computed matrix is taken by its name", "second", "2"],
+  ["contexts can be printed whole", "whole-contexts", "main Linux"],
+  ["setup-python reads the version of a project, and says where Python is", "python", "found"],
+  [
+    "a runner that is chosen late runs where it fits, and a pattern finds names that only their jobs knew",
+    "chosen",
+    "ubuntu-latest late-7-ubuntu n-1",
+  ],
   ["the condition of a composite action is asked once", "once", "a b always 0"],
   ["a composite action ends with its first failure, which is its outcome", "failed", "a failure always failure"],
   ["the steps of a composite action know of no failure before it", "after", "a b always"],

@@ -68,7 +68,9 @@ const builtIn: Readonly<Record<string, (given: With, id: string) => Scripted>> =
     downloads: true,
     env: {
       TO: given.path ?? ".",
-      SEVERAL: given.name === undefined && given["merge-multiple"] !== "true" ? "true" : "false",
+      NAME: given.name ?? "",
+      PATTERN: given.pattern ?? "",
+      MERGE: given["merge-multiple"] ?? "",
     },
   }),
   "actions/cache": (given, id) => ({

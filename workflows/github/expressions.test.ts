@@ -3,6 +3,8 @@ import { asExpression, markersIn, type Names, translateCondition, translateText 
 
 /** Names that show what they were asked. */
 const names: Names = {
+  services: {},
+  onThisMachine: () => {},
   input: (context, path) => `<${context} ${path.join("/")}>`,
   hasVariable: (name) => name === "FIXED",
   secret: (name) => `<secret ${name}>`,

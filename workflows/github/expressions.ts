@@ -23,6 +23,10 @@ export interface Names {
    * @param kind a variable, or the hash of files
    */
   ask(kind: "var" | "hash", name: string): string | undefined;
+  /** The context `job.services`. */
+  readonly services: object;
+  /** Warns of something that goes another way than on GitHub in a local run. */
+  onThisMachine(message: string, advice: string): void;
   /** Notes something that cannot be said here. */
   problem(message: string, advice: string): void;
 }
@@ -49,6 +53,15 @@ const places: Readonly<Record<string, string>> = {
 /** Stands in a value for a variable of the step; the file of shell.ts fills it in. */
 export const marker = (kind: "var" | "hash", name: string): string => `@krt-${kind}:${name}@`;
 
+/** Whether a value has a part that only the machine of the job knows. */
+export const hasMarker = (value: string): boolean => value.includes("@krt-");
+
+/** A value as text of a script. The paths of the runner are one word; other variables as many as they have, as on GitHub. */
+export const withVariables = (value: string): string =>
+  value.replace(/@krt-var:(\w+)@/g, (_, name: string) =>
+    Object.values(places).includes(name) ? `"\${${name}}"` : `\${${name}}`,
+  );
+
 /** The markers that were written into parts of a spec. Only these are filled in, and none that a value brings along. */
 export function markersIn(written: unknown): string[] {
   const found = new Set(JSON.stringify(written).match(/@krt-(?:var:[A-Za-z_]\w*|hash:(?:[^@"\\]|\\.)*)@/g));
@@ -56,6 +69,8 @@ export function markersIn(written: unknown): string[] {
 }
 
 const quoted = (text: string) => `'${text.replaceAll("'", "''")}'`;
+
+const asJson = (value: object) => `fromJSON(${quoted(JSON.stringify(value))})`;
 
 /** The source of one expression, without its braces. */
 export function translateExpression(source: string, place: Place, names: Names): string {
@@ -113,7 +128,11 @@ function translateName(text: string, place: Place, names: Names, isAll: boolean)
   );
   const [context = "", first = "", ...rest] = path;
   const root = context.toLowerCase();
+  if (first === "" && root === "github") return names.input("github", []);
+  if (first === "" && root === "runner") return asJson(names.runner);
   if (first === "") return text;
+  if (root === "job" && first === "services")
+    return asJson(names.services) + rest.map((each) => `[${quoted(each)}]`).join("");
   if (names.isAbsent(root, first)) return "''";
   const there = (variable: string) => onlyThere("var", variable, isAll ? place : "condition", names);
   const known = places[`${root}.${first.toLowerCase()}`];

@@ -1,5 +1,6 @@
 import type { Names } from "./expressions.ts";
-import { translateCondition, translateText } from "./expressions.ts";
+import { asExpression, translateCondition, translateText } from "./expressions.ts";
+import { knownInstances, withEnv } from "./known.ts";
 import {
   isMap,
   type JobSpec,
@@ -7,11 +8,12 @@ import {
   type Map_,
   membersOf,
   minutes,
+  type StepSpec,
   type Surroundings,
   workflowName,
 } from "./model.ts";
 import { Questions } from "./questions.ts";
-import { type Placed, placeOf, withoutLeft } from "./runners.ts";
+import { fitsHere, type Placed, placeOf, withoutLeft } from "./runners.ts";
 import { nameSteps } from "./step-names.ts";
 import { envOf, type PlacedStep, type StepsAround, translateStep } from "./steps.ts";
 import { type Translation, translated } from "./translation.ts";
@@ -28,8 +30,9 @@ export function translateJob(id: string, job: Map_, translation: Translation): J
   const { runsOn } = place;
   if (runsOn !== undefined) return { ...shared, ...workOf(id, job, { ...place, runsOn }, translation) };
   return {
-    ...shared,
+    ...(shared.needs !== undefined && { needs: shared.needs }),
     if: "false",
+    ...(isMap(job.outputs) && { outputs: Object.fromEntries(Object.keys(job.outputs).map((name) => [name, ""])) }),
     "runs-on": [...runtimes][0] ?? around.runtimeOf("ubuntu-latest") ?? "ubuntu",
     steps: [{ name: "nothing", run: "true" }],
   };
@@ -62,6 +65,10 @@ function placeJob(path: string, job: Map_, { around, runtimes, note }: Translati
       "warning",
     );
   }
+  if (place.chosen !== undefined && around.isLocal) {
+    const message = "the runner is chosen when the job begins: for another system than this one its steps are skipped";
+    note(`${path}.runs-on`, message, "Run those elsewhere.", "warning");
+  }
   if (place.runsOn === undefined) {
     const labels = listed(job["runs-on"]).join(", ");
     note(
@@ -83,12 +90,24 @@ function workOf(id: string, job: Map_, place: Placed & { readonly runsOn: string
   const steps = (Array.isArray(job.steps) ? job.steps : []).filter(isMap);
   const { names, byId } = nameSteps(steps);
   const fixed = fixedIn([workflow, job], steps);
+  const matrix = translated(isMap(strategy.matrix) ? withoutLeft(strategy.matrix, place) : strategy.matrix, head);
+  const env = {
+    ...envOf(isMap(job.container) && job.container.env, head),
+    ...envOf(job.env, namesAt(path, variables)),
+  };
   const stepsAround: StepsAround = {
+    instances: withEnv(withEnv(knownInstances(matrix), translation.env), env),
     names: (at, more, ask) => namesAt(at, [...fixed, ...more], byId, ask),
     defaults: { ...runDefaults(workflow), ...runDefaults(job) },
     composite,
     warn,
-    artifacts: (given, at) => uploads.taken(id, given, (message, advice) => void note(at, message, advice)),
+    artifacts: (given, at) =>
+      uploads.taken(
+        id,
+        given,
+        (message, advice) => void note(at, message, advice),
+        (message) => warn(at, message),
+      ),
   };
   const done = steps.map((step, index) =>
     translateStep(step, names[index] ?? "", `${path}.steps[${index}]`, stepsAround),
@@ -100,12 +119,7 @@ function workOf(id: string, job: Map_, place: Placed & { readonly runsOn: string
     ...done.flatMap((one) => one.after).reverse(),
   ];
   for (const [index, one] of all.entries()) origins.set(`spec.jobs.${id}.steps[${index}]`, one.path);
-  const matrix = translated(isMap(strategy.matrix) ? withoutLeft(strategy.matrix, place) : strategy.matrix, head);
   const needs = [...new Set([...listed(job.needs), ...uploads.producersOf(id)])];
-  const env = {
-    ...envOf(isMap(job.container) && job.container.env, head),
-    ...envOf(job.env, namesAt(path, variables)),
-  };
   if (around.isLocal && job.container !== undefined)
     warn(`${path}.container`, "the job runs on this machine, and not in its image");
   const last = new Questions("look-at-the-end");
@@ -116,9 +130,11 @@ function workOf(id: string, job: Map_, place: Placed & { readonly runsOn: string
     ]),
   );
   const end = last.step("look-at-the-end");
+  const isLate = around.isLocal && place.chosen !== undefined;
+  const fits = isLate ? fitsHere(asExpression(translateText(place.chosen, head)), around) : "";
   return {
     ...(needs.length > 0 && { needs }),
-    "runs-on": place.runsOn,
+    "runs-on": place.chosen === place.runsOn ? translateText(place.runsOn, head) : place.runsOn,
     ...containersOf(job, head, around),
     ...(Object.keys(env).length > 0 && { env }),
     ...(Object.keys(outputs).length > 0 && { outputs }),
@@ -129,9 +145,12 @@ function workOf(id: string, job: Map_, place: Placed & { readonly runsOn: string
         ...(typeof strategy["fail-fast"] === "boolean" && { "fail-fast": strategy["fail-fast"] }),
       },
     }),
-    steps: [...all.map(({ step }) => step), ...end],
+    steps: [...all.map(({ step }, index) => (index === 0 ? step : onlyWhere(fits, step))), ...end],
   };
 }
+
+const onlyWhere = (condition: string, step: StepSpec): StepSpec =>
+  condition === "" ? step : { ...step, if: step.if === undefined ? condition : `${condition} && (${step.if})` };
 
 function headOf(job: Map_, names: Names): Partial<JobSpec> {
   const timeout = minutes(job["timeout-minutes"]);

@@ -18,12 +18,28 @@ export class Inputs {
 
   /** The expression for a value; declares the input that has it. */
   find(context: "github" | "vars" | "inputs", path: readonly string[]): string {
+    const members = context === "github" ? this.#membersOf(path) : [];
+    if (members.length > 0) return `fromJSON(${this.#jsonOf(path, members)})`;
     const text = path.join("_").replace(/[^A-Za-z0-9_-]/g, "_");
     if (context === "inputs" && Object.hasOwn(this.declared, text)) return `inputs.${text}`;
     const name = context === "inputs" ? text : `${context}_${text}`;
     const value = context === "github" ? (this.#around.github[path.join(".")] ?? "") : "";
     this.declared[name] ??= { default: value, description: `${context}.${path.join(".")} of GitHub` };
     return `inputs.${name}`;
+  }
+
+  /** What is known below a part of `github`; nothing below a single value. */
+  #membersOf(path: readonly string[]): string[] {
+    const all = Object.keys(this.#around.github).map((name) => name.split("."));
+    const below = all.filter((name) => path.every((part, index) => name[index] === part));
+    return [...new Set(below.flatMap((name) => name[path.length] ?? []))];
+  }
+
+  /** The expression for the JSON text of an object in `github`. */
+  #jsonOf(path: readonly string[], members: readonly string[]): string {
+    const pattern = members.map((name, index) => `"${name}":{${index}}`).join(",");
+    const values = members.map((name) => `toJSON(${this.find("github", [...path, name])})`);
+    return `format('{{${pattern}}}', ${values.join(", ")})`;
   }
 }
 

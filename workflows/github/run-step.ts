@@ -1,11 +1,8 @@
 /** A step with `run`: its shell, its directory, and the values in its script. */
-import { secretNamedBy } from "../expressions/secrets.ts";
-import { splitTemplate } from "../expressions/template.ts";
-import { LostTrack } from "../script/placement.ts";
-import { placeInShell } from "../script/shell.ts";
-import { places } from "../script/shell-places.ts";
 import { type Names, translateText } from "./expressions.ts";
+import type { Known } from "./known.ts";
 import type { Map_, StepSpec } from "./model.ts";
+import { withValues } from "./script-values.ts";
 import { prelude } from "./shell.ts";
 
 /** `defaults.run` of the job, over that of the workflow. */
@@ -16,6 +13,9 @@ export interface RunDefaults {
 
 /** A string of Python or JavaScript that is one expression: its value is a string here already. */
 const wholeString = /(?<![\w"'])(["'])(\$\{\{(?:(?!\}\}).)*\}\})\1(?!["'])/g;
+
+/** It takes the UID of the Pod, which is part of HOME, for a secret. */
+const npmHidesIt = "npm does not tell the path of its cache in a local run";
 
 const shells: Readonly<Record<string, StepSpec["shell"]>> = {
   bash: "bash",
@@ -36,7 +36,7 @@ export function scriptOf(
   step: Map_,
   env: Readonly<Record<string, string>>,
   names: Names,
-  defaults: RunDefaults,
+  { defaults, instances }: { readonly defaults: RunDefaults; readonly instances: readonly Known[] },
 ): Pick<StepSpec, "shell" | "run" | "env"> {
   const { program, words, shell } = shellOf(step, defaults);
   const directory = step["working-directory"] ?? defaults["working-directory"];
@@ -54,7 +54,9 @@ export function scriptOf(
     };
   }
   const where = directory === undefined ? undefined : translateText(String(directory), names);
-  const run = `${prelude(where)}${text.includes("::set-output") ? "gh_set_output; " : ""}${optionsOf(words, names)}${translateScript(text, names)}`;
+  if (/\bnpm (config )?get cache\b/.test(text)) names.onThisMachine(npmHidesIt, "Its cache is ~/.npm.");
+  const script = withValues(translateText(text, names), instances, names.problem);
+  const run = `${prelude(where)}${text.includes("::set-output") ? "gh_set_output; " : ""}${optionsOf(words, names)}${script}`;
   // `bash` by name lets a pipe fail with any of its commands; without a name it does not.
   return { ...given, ...(shell !== undefined && program === "bash" && { shell }), run };
 }
@@ -72,21 +74,4 @@ function optionsOf(words: readonly string[], names: Names): string {
     : "";
   const set = options.map((word) => word.replace(/^(-.*)l/, "$1")).filter((word) => word !== "-");
   return `set +e +o pipefail; ${login}set +e ${set.join(" ")}; `;
-}
-
-/** A script for bash: a value that stands without quotes is as many words as it has, which on GitHub it is too. */
-function translateScript(text: string, names: Names): string {
-  const split = splitTemplate(text);
-  if (!split.ok || split.spans.length === 0) return text;
-  const placements = placeInShell(text, split.spans, "bash");
-  if (placements instanceof LostTrack) {
-    names.problem(placements.message, placements.advice);
-    return text;
-  }
-  const at = new Map(split.spans.map(({ start }, index) => [start, placements[index]]));
-  return translateText(text, names, (expression, offset) => {
-    const placement = at.get(offset);
-    if (placement !== undefined && "message" in placement) names.problem(placement.message, placement.advice);
-    return placement === places.unquoted && !secretNamedBy(expression) ? `words(${expression})` : expression;
-  });
 }

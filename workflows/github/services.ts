@@ -1,4 +1,4 @@
-import { listed, nameFrom, type StepSpec } from "./model.ts";
+import { isMap, listed, membersOf, nameFrom, type StepSpec } from "./model.ts";
 
 /** A service is a process in the background, which ends with the job: the program that the Runtime has for its image, else a container. */
 const start = `
@@ -31,6 +31,19 @@ interface Service {
   readonly options?: string;
 }
 
+/** Each as `OUTER:INNER`, perhaps with `/tcp`; one that stands alone is the same on both sides. */
+const published = (ports: unknown): string[] =>
+  listed(ports).map((port) => (port.includes(":") ? port : `${port.split("/")[0]}:${port}`));
+
+/** The context `job.services` of a job: `redis.ports[6379]` is the port at which its steps reach that one. */
+export function servicesOf(job: unknown): object {
+  const all = membersOf(isMap(job) && job.services).map(([id, service]) => {
+    const pairs = published(isMap(service) ? service.ports : []).map((port) => port.replace(/\/\w+$/, "").split(":"));
+    return [id, { ports: Object.fromEntries(pairs.map((pair) => [pair.at(-1), pair.at(-2)])) }];
+  });
+  return Object.fromEntries(all);
+}
+
 /** The step that starts a service, and ends when it is ready. */
 export function serviceStep(
   id: string,
@@ -41,9 +54,7 @@ export function serviceStep(
   const own = {
     SERVICE_STEP: name,
     SERVICE_IMAGE: image,
-    SERVICE_PORTS: listed(ports)
-      .map((port) => (port.includes(":") ? port : `${port.split("/")[0]}:${port}`))
-      .join(" "),
+    SERVICE_PORTS: published(ports).join(" "),
     SERVICE_VARIABLES: Object.keys(env).join(" "),
     SERVICE_HEALTH: health,
   };

@@ -14,6 +14,7 @@ const home = '"$HOME/.github"';
 const runner = `GH=$HOME/.github; mkdir -p "$GH/temp" "$GH/tools"; echo "{}" > "$GH/event.json"; touch "$GITHUB_PATH"
 printf '%s\\n' GITHUB_ACTIONS=true RUNNER_OS=Linux "RUNNER_ARCH=$([ "$HOSTTYPE" = aarch64 ] && echo ARM64 || echo X64)" "GITHUB_JOB=$JOB" "RUNNER_WORKSPACE=$PWD" "RUNNER_TEMP=$GH/temp" "RUNNER_TOOL_CACHE=$GH/tools" \\
   "GITHUB_EVENT_PATH=$GH/event.json" "GITHUB_STATE=$GH/state" >> "$GITHUB_ENV"
+[ -n "\${RUSTUP_HOME-}" ] || [ ! -d "\${RUNNER_USER_HOME-}/.rustup" ] || echo "RUSTUP_HOME=$RUNNER_USER_HOME/.rustup" >> "$GITHUB_ENV"
 `;
 
 /** RUNNER_ACTION is where the action of the step is: in the checkout, on this machine, or in a repository. */
@@ -72,8 +73,14 @@ gh_set_output() {
 }
 `;
 
+/** For values that a script calculates with or takes as a condition: any other text would be code there. */
+export const checks = bash`
+gh_number() { [[ $1 =~ ^[[:space:]]*-?[0-9]*[[:space:]]*$ ]] || { echo "::error::the script calculates with \"$1\", which is no whole number" >&2; exit 1; }; }
+gh_truth() { case $1 in true | false) "$1";; *) echo "::error::the script takes \"$1\" as a condition, which is neither true nor false" >&2; exit 1;; esac; }
+`;
+
 /** The file `job.sh`. */
-const jobScript = [begin, hashFiles, put, setOutput, markers].join("").trimStart();
+const jobScript = [begin, hashFiles, put, checks, setOutput, markers].join("").trimStart();
 
 /** The first step of a job: writes the file, for a job with these markers. @param placed variables with one, which are filled in for all steps */
 export function setUp(known: readonly string[], placed: readonly string[]): string {

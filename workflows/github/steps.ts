@@ -2,6 +2,7 @@ import { builtInOf, ignoredInputs, type Scripted } from "./actions.ts";
 import { asOneStep } from "./composite.ts";
 import { asExpression, type Names, type Place, translateCondition, translateText } from "./expressions.ts";
 import { isJavascript, javascriptCommand } from "./javascript.ts";
+import { type Known, withEnv } from "./known.ts";
 import { isMap, type Map_, membersOf, minutes, type StepSpec } from "./model.ts";
 import { Questions } from "./questions.ts";
 import { type RunDefaults, scriptOf, shellOf } from "./run-step.ts";
@@ -15,6 +16,8 @@ export interface StepsAround {
   /** @param path of the step; @param variables of the step itself */
   names(path: string, variables: readonly string[], ask?: Names["ask"]): Names;
   readonly defaults: RunDefaults;
+  /** Of the job, with the variables around the steps. */
+  readonly instances: readonly Known[];
   /** Notes something that has no effect here. */
   warn(path: string, message: string): void;
   /** The definition of a composite action that is at hand. */
@@ -57,18 +60,15 @@ function translateAlone(
   // Only bash fills in what the machine knows when the step begins: for others a step before looks it up.
   const isBash = typeof step.run !== "string" || (shellOf(step, around.defaults).shell ?? "bash") === "bash";
   const env = envOf(step.env, around.names(path, []), isBash ? "text" : "output");
-  if (typeof step.run === "string") {
-    return {
-      steps: [{ path, step: { name, ...common, ...scriptOf(step.run, step, env, names, around.defaults) } }],
-      after: [],
-    };
-  }
+  const within = { ...around, instances: withEnv(around.instances, env) };
+  if (typeof step.run === "string")
+    return { steps: [{ path, step: { name, ...common, ...scriptOf(step.run, step, env, names, within) } }], after: [] };
   const uses = String(step.uses ?? "");
   const given = Object.fromEntries(
     membersOf(step.with).map(([input, value]) => [input, translateText(String(value ?? ""), names)]),
   );
   const known = builtInOf(uses);
-  if (known === undefined) return translateAction(step, { name, path, names, common, env }, around);
+  if (known === undefined) return translateAction(step, { name, path, names, common, env }, within);
   const scripted = known(given, name);
   for (const input of ignoredInputs(uses, given))
     around.warn(`${path}.with.${input}`, `${uses} has no such input here`);

@@ -3,6 +3,8 @@ import type { Names } from "./expressions.ts";
 import { translateText } from "./expressions.ts";
 import { type GithubFinding, isMap, type Map_, membersOf, type Surroundings, workflowName } from "./model.ts";
 import { Inputs } from "./names.ts";
+import { servicesOf } from "./services.ts";
+import { envOf } from "./steps.ts";
 import { Uploads } from "./uploads.ts";
 
 /** What all parts of the translation of one file share, and what they find. */
@@ -11,6 +13,8 @@ export interface Translation {
   readonly around: Surroundings;
   readonly composite: (uses: string) => Map_ | undefined;
   readonly inputs: Inputs;
+  /** `env` of the workflow, in our words. */
+  readonly env: Readonly<Record<string, string>>;
   readonly uploads: Uploads;
   readonly runtimes: Set<string>;
   readonly origins: Map<string, string>;
@@ -39,6 +43,7 @@ export function beginTranslation(
   const note = (path: string, message: string, advice: string, severity: GithubFinding["severity"] = "error") =>
     findings.push({ path, message, advice, severity });
   const unknownSecrets = new Set<string>();
+  const jobAt = (path: string) => membersOf(workflow.jobs).find(([id]) => id === path.split(".")[1])?.[1];
   const namesAt = (
     path: string,
     known: readonly string[],
@@ -62,17 +67,15 @@ export function beginTranslation(
       return inputs.find(context === "event" ? "inputs" : context, parts);
     },
     isAbsent(context, member) {
-      const isAbsent = lacks(
-        membersOf(workflow.jobs).find(([id]) => id === path.split(".")[1])?.[1],
-        { context, member },
-        around,
-      );
+      const isAbsent = lacks(jobAt(path), { context, member }, around);
       if (isAbsent) note(path, `there is no ${context}.${member}: it is empty`, "Is that its name?", "warning");
       return isAbsent;
     },
     hasVariable: (name) => known.includes(name),
     step: (id) => byId.get(id.toLowerCase()) ?? id,
     runner: { os: "Linux", name: "krt", environment: "self-hosted", debug: "" },
+    services: servicesOf(jobAt(path)),
+    onThisMachine: (message, advice) => void (around.isLocal && note(path, message, advice, "warning")),
     problem: (message, advice) => void note(path, message, advice),
   });
   const warn = (path: string, message: string) => note(path, message, "The workflow runs without it.", "warning");
@@ -83,6 +86,7 @@ export function beginTranslation(
     around,
     composite,
     inputs,
+    env: envOf(workflow.env, namesAt("env", [])),
     uploads,
     runtimes: new Set(),
     origins: new Map(),

@@ -8,30 +8,37 @@ const jobs = {
   stamp: { steps: [upload("v-${{ steps.v.outputs.n }}")] },
   take: { needs: ["docs"] },
   late: { needs: ["docs", "stamp"] },
+  call: { uses: "./other.yml" },
+  after: { needs: ["call", "build"] },
 };
 
-test.each<[string, Record<string, string>, string[]]>([
-  ["take", { name: "dist-b" }, ["jobs.build.artifacts.dist-b"]],
-  ["take", { pattern: "d*-?" }, ["jobs.build.artifacts.dist-a", "jobs.build.artifacts.dist-b"]],
-  [
-    "take",
-    { name: "" },
-    ["jobs.build.artifacts.dist-a", "jobs.build.artifacts.dist-b", "jobs.docs.artifacts.artifact"],
-  ],
-  ["take", { name: "art${{ matrix.x }}" }, ["jobs.docs.artifacts.art${{ matrix.x }}"]],
-  ["take", { name: "v-1" }, ["no job before this one leaves the artifact v-1"]],
-  ["take", { pattern: "dist.a" }, ["no job before this one leaves the artifact dist.a"]],
-  ["late", { name: "v-1" }, ["jobs.stamp.artifacts.v-1"]],
-  ["late", { name: "v-${{ steps.v.outputs.n }}" }, ["jobs.stamp.artifacts.v-${{ steps.v.outputs.n }}"]],
-  [
-    "late",
-    { pattern: "v-*" },
-    ["the name of the artifact v-${{ steps.v.outputs.n }} is not known before its job runs"],
-  ],
-])("the job %s downloads with %j", (job, given, expected) => {
+const none = "no job before this one in this file leaves the artifact";
+const called = "artifacts of the workflow that job call calls stay in that one";
+
+test.each<[string, Record<string, string>, string[], string[]]>([
+  ["take", { name: "dist-b" }, ["build dist-b"], []],
+  ["take", { pattern: "d*-?" }, ["build d*-?"], []],
+  ["take", { pattern: "dist-{a,c}" }, ["build dist-*"], []],
+  ["take", { name: "" }, ["docs *", "build *"], []],
+  ["take", { name: "art${{ matrix.x }}" }, ["docs art${{ matrix.x }}"], []],
+  ["take", { name: "v-1" }, [], [`${none} v-1`]],
+  ["take", { pattern: "dist.a" }, [], [`${none} dist.a`]],
+  ["late", { name: "v-1" }, ["stamp v-1"], []],
+  ["late", { name: "v-${{ steps.v.outputs.n }}" }, ["stamp v-*"], []],
+  ["late", { pattern: "v-*" }, ["stamp v-*"], []],
+  ["after", { name: "dist-a" }, ["build dist-a"], []],
+  ["after", { name: "other" }, [], [called]],
+  ["after", {}, ["build *"], [`warning: ${called}`]],
+])("the job %s downloads with %j", (job, given, expected, findings) => {
   const uploads = new Uploads(jobs);
   const said: string[] = [];
-  const taken = uploads.taken(job, given, (message) => said.push(message)).map(({ from }) => from);
-  expect([...taken, ...said]).toEqual(expected);
-  expect(uploads.producersOf(job)).toEqual([...new Set(taken.map((from) => from.split(".")[1]))]);
+  const taken = uploads.taken(
+    job,
+    given,
+    (message) => said.push(message),
+    (message) => said.push(`warning: ${message}`),
+  );
+  const producers = taken.map(({ from }) => from.split(".")[1]);
+  expect([taken.map(({ pattern }, index) => `${producers[index]} ${pattern}`), said]).toEqual([expected, findings]);
+  expect(uploads.producersOf(job)).toEqual(producers);
 });

@@ -1,22 +1,14 @@
-import { expandMatrix } from "../matrix.ts";
+import { fitsPattern } from "../references.ts";
+import { knownInstances, knownText } from "./known.ts";
 import { isMap, listed, type Map_, membersOf, type StepSpec } from "./model.ts";
 
-/** Artifacts of a job that others can take. */
-interface Upload {
-  readonly job: string;
-  readonly name: string;
-}
-
-/** Which job leaves which artifact: the names follow from the file, those of a matrix too. */
+/** Which jobs may leave which artifacts. What they have left is seen when a job takes it: some upload only under a condition. */
 export class Uploads {
-  readonly #uploads: readonly Upload[];
-  readonly #needs: ReadonlyMap<string, readonly string[]>;
+  readonly #jobs: ReadonlyMap<string, Map_>;
   readonly #taken = new Map<string, Set<string>>();
 
   constructor(jobs: unknown) {
-    const all = membersOf(jobs).filter((entry): entry is [string, Map_] => isMap(entry[1]));
-    this.#uploads = all.flatMap(([id, job]) => uploadsOf(id, job));
-    this.#needs = new Map(all.map(([id, { needs }]) => [id, listed(needs)]));
+    this.#jobs = new Map(membersOf(jobs).filter((entry): entry is [string, Map_] => isMap(entry[1])));
   }
 
   /** Jobs whose artifacts the job takes: they come before it. */
@@ -24,82 +16,73 @@ export class Uploads {
     return [...(this.#taken.get(job) ?? [])];
   }
 
-  /** The artifacts that `actions/download-artifact` means with its inputs. */
+  /** The artifacts among which `actions/download-artifact` finds those that its inputs mean. */
   taken(
     job: string,
     { name, pattern }: Readonly<Record<string, string>>,
     problem: (message: string, advice: string) => void,
+    warn: (message: string) => void = () => {},
   ): NonNullable<StepSpec["artifacts"]> {
+    const wanted = name || pattern || "*";
     const before = this.#before(job);
-    const there = this.#uploads.filter((upload) => before.has(upload.job));
-    const isWanted = wanted(name, pattern);
-    const found = there.filter((upload) => isWanted(upload.name));
-    // Where only a job knows a name, it is of the one that leaves an artifact of that form.
-    const alike = there.filter((upload) => name && (mayBe(name, upload.name) || mayBe(upload.name, name)));
-    const likely = name?.includes("${{") ? [...found, ...alike, ...there] : found.length === 0 ? alike : [];
-    const computed = likely.slice(0, 1).map((upload) => ({ ...upload, name: name ?? "" }));
-    const all = computed.length > 0 ? computed : found;
-    if (all.length === 0) {
-      const names = [...new Set(there.map((upload) => upload.name))].join(", ") || "none";
-      problem(`no job before this one leaves the artifact ${name ?? pattern ?? ""}`, `There are: ${names}.`);
+    const namesOf = (id: string) => uploadsOf(this.#jobs.get(id));
+    const producers = before.filter((id) => namesOf(id).some((one) => mayMeet(one, wanted)));
+    const call = before.find((id) => this.#jobs.get(id)?.uses !== undefined);
+    const elsewhere = `artifacts of the workflow that job ${call} calls stay in that one`;
+    if (call !== undefined && producers.length === 0) problem(elsewhere, "Move the jobs into one file.");
+    else if (call !== undefined && !name) warn(elsewhere);
+    else if (producers.length === 0) {
+      const names = [...new Set(before.flatMap(namesOf))].join(", ") || "none";
+      const isOwn = namesOf(job).some((one) => mayMeet(one, wanted));
+      const advice = isOwn ? "The files of this job are still in its workspace." : `There are: ${names}.`;
+      problem(`no job before this one in this file leaves the artifact ${name ?? pattern ?? ""}`, advice);
     }
-    const unknown = computed.length === 0 && found.find((upload) => /\$\{\{(?!\s*(inputs|run)\.)/.test(upload.name));
-    if (unknown) {
-      problem(`the name of the artifact ${unknown.name} is not known before its job runs`, "Download it by its name.");
-      return [];
-    }
-    const taken = this.#taken.get(job) ?? new Set();
-    for (const upload of all) taken.add(upload.job);
-    this.#taken.set(job, taken);
-    return all.map((upload, index) => ({
-      from: `jobs.${upload.job}.artifacts.${upload.name}`,
-      path: `.github-artifacts/${upload.name.includes("${{") ? index : upload.name}`,
+    this.#taken.set(job, new Set([...this.producersOf(job), ...producers]));
+    return producers.map((id) => ({
+      from: `jobs.${id}.artifacts`,
+      pattern: widened(wanted, late),
+      path: `${stage}/${id}`,
     }));
   }
 
-  #before(job: string): ReadonlySet<string> {
-    const found = new Set(this.#needs.get(job));
-    for (const one of found) for (const next of this.#needs.get(one) ?? []) found.add(next);
-    return found;
+  #before(job: string): readonly string[] {
+    const needsOf = (id: string) => listed(this.#jobs.get(id)?.needs);
+    const found = new Set(needsOf(job));
+    for (const one of found) for (const next of needsOf(one)) found.add(next);
+    return [...found];
   }
 }
 
-function wanted(name: string | undefined, pattern: string | undefined): (text: string) => boolean {
-  if (name !== undefined && name !== "") return (text) => text === name;
-  if (pattern === undefined) return () => true;
-  const plain = pattern
-    .replace(/[.+^${}()|[\]\\]/g, "\\$&")
-    .replaceAll("*", ".*")
-    .replaceAll("?", ".");
-  const expression = new RegExp(`^${plain}$`);
-  return (text) => expression.test(text);
+const stage = ".github-artifacts";
+
+/** Expressions whose value is not known before the first step of a job. */
+const late = /\b(steps|env|job|secrets)\b|@krt-/;
+
+/** A pattern of ours that takes at least what one of GitHub does; the script of the action chooses among that. */
+const widened = (text: string, unknown = /./): string =>
+  text.replace(/\$\{\{.*?\}\}|\{[^}]*\}|\[[^\]]*\]|^!.*/gs, (part) =>
+    part.startsWith("${{") && !unknown.test(part) ? part : "*",
+  );
+
+/** Whether an artifact that is called so may be the one that is wanted; both may have parts that are not known yet. */
+function mayMeet(upload: string, wanted: string): boolean {
+  const [a, b] = [widened(upload), widened(wanted)];
+  if (!a.includes("*")) return fitsPattern(a, b);
+  if (!/[*?]/.test(b)) return fitsPattern(b, a);
+  const [first, second] = [a, b].map((text) => text.replace(/[*?].*/s, "")) as [string, string];
+  return first.startsWith(second) || second.startsWith(first);
 }
 
-const mayBe = (template: string, name: string) => wanted(undefined, template.replace(/\$\{\{.*?\}\}/g, "*"))(name);
-
-function uploadsOf(id: string, job: Map_): Upload[] {
-  const steps = (Array.isArray(job.steps) ? job.steps : [])
+function uploadsOf({ steps, strategy }: Map_ = {}): string[] {
+  const uploads = (Array.isArray(steps) ? steps : [])
     .filter(isMap)
     .filter(({ uses }) => /^actions\/upload-artifact(@|$)/.test(String(uses)));
-  if (steps.length === 0) return [];
-  const matrix = isMap(job.strategy) && isMap(job.strategy.matrix) ? expandMatrix(id, job.strategy.matrix) : undefined;
-  const rows = matrix?.ok === true ? matrix.instances.map(({ values }) => values) : undefined;
-  return steps.flatMap((step) => {
-    const name = String(isMap(step.with) ? (step.with.name ?? "artifact") : "artifact");
-    if (rows === undefined) return [{ job: id, name }];
-    const names = rows.map((row) =>
-      name.replace(/\$\{\{\s*matrix\.([\w.-]+)\s*\}\}/g, (_, path: string) => valueIn(row, path)),
-    );
-    return [...new Set(names)].map((each) => ({ job: id, name: each }));
+  return uploads.flatMap((step) => {
+    const name = String((isMap(step.with) && step.with.name) || "artifact");
+    return knownInstances(isMap(strategy) && strategy.matrix).map((known) => knownText(name, known) ?? name);
   });
-}
-
-function valueIn(row: unknown, path: string): string {
-  let value: unknown = row;
-  for (const part of path.split(".")) value = isMap(value) ? value[part] : undefined;
-  return String(value ?? "");
 }
 
 /** Tells the script of `actions/download-artifact` where they lie. */
 export const stagedAt = (artifacts: NonNullable<StepSpec["artifacts"]>): Record<string, string> =>
-  artifacts.length === 0 ? {} : { STAGED: artifacts.map(({ path }) => path).join("\n") };
+  artifacts.length === 0 ? {} : { STAGED: stage };

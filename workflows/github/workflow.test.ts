@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { translate } from "#workflows/testing/github.ts";
+import { knownText } from "./known.ts";
 import { isGithubWorkflow } from "./workflow.ts";
 
 const job = (more = "") => `jobs: {a: {runs-on: ubuntu, steps: [{run: x}], ${more}}}`;
@@ -95,4 +96,12 @@ test("a schedule and an image are for a cluster, which is said; this machine doe
   expect(there.said).toEqual([expect.stringContaining("warning on.schedule")]);
   expect([here.spec.on, here.spec.jobs.a?.container]).toEqual([undefined, undefined]);
   expect(here.said).toEqual([expect.stringContaining("warning jobs.a.container")]);
+});
+
+test("the ports of a service are in the context of its job", () => {
+  const services = `{redis: {image: redis, ports: ["46379:6379", 80/tcp]}}`;
+  const env = `{A: "\${{ job.services.redis.ports[6379] }}", B: "\${{ job.services.redis.ports['80'] }}"}`;
+  const { spec } = translate(`jobs: {a: {runs-on: ubuntu, services: ${services}, steps: [{run: x, env: ${env}}]}}`);
+  const values = Object.values(spec.jobs.a?.steps?.[1]?.env ?? {}).map((text) => knownText(String(text), { env: {} }));
+  expect(values).toEqual(["46379", "80"]);
 });

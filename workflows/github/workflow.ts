@@ -12,7 +12,6 @@ import {
   workflowName,
 } from "./model.ts";
 import { setUp } from "./shell.ts";
-import { envOf } from "./steps.ts";
 import { beginTranslation, translated } from "./translation.ts";
 import { unheeded } from "./unheeded.ts";
 import { placedIn, withInlinedEnv } from "./variables.ts";
@@ -23,6 +22,8 @@ const asVariables = [
   "ref",
   "ref_name",
   "ref_type",
+  "head_ref",
+  "base_ref",
   "repository",
   "repository_owner",
   "event_name",
@@ -74,7 +75,7 @@ export function translateWorkflow(
     GITHUB_RUN_ID: "${{ run.uid }}",
     GITHUB_RUN_ATTEMPT: "${{ run.attempt }}",
     ...around.runner,
-    ...envOf(workflow.env, github),
+    ...translation.env,
   };
   for (const [id, job] of Object.entries(jobs)) {
     const [first, ...others] = job.steps ?? [];

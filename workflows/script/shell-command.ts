@@ -102,14 +102,13 @@ export class ShellCommand {
   }
 }
 
-function startRefusal({ text }: Word): Refusal | undefined {
-  if (text !== "") return undefined;
-  return {
-    message: "a value cannot be the command",
-    advice:
-      "Write the command into the script, for example: if [ EXPRESSION = true ]. A value is one word, never code.",
-  };
-}
+/** Of an expression with which a command begins. */
+export const asCommand: Refusal = {
+  message: "a value cannot be the command",
+  advice: "Write the command into the script, for example: if [ EXPRESSION = true ]. A value is one word, never code.",
+};
+
+const startRefusal = ({ text }: Word): Refusal | undefined => (text === "" ? asCommand : undefined);
 
 function asCode(reader: string): Refusal {
   return {

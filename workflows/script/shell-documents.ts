@@ -1,4 +1,4 @@
-import { LostTrack } from "./placement.ts";
+import { LostTrack, type Placement } from "./placement.ts";
 import type { ShellCommand } from "./shell-command.ts";
 import { places, refusals } from "./shell-places.ts";
 import { ignoring, ShellWords } from "./shell-words.ts";
@@ -15,6 +15,13 @@ export interface HereDocument {
   /** The command that reads it; complete once the text begins. */
   readonly command: ShellCommand;
 }
+
+/** Where a here-document is announced, and where its text begins and ends. */
+type Extent = Readonly<Record<"offset" | "start" | "end", number>>;
+
+/** The here-document with a quoted delimiter for which an expression is refused. */
+export const inQuotedDocument = (placement: Placement): Extent | undefined =>
+  "document" in placement ? (placement.document as Extent) : undefined;
 
 /** Reads here-documents. */
 export abstract class ShellDocuments extends ShellWords {
@@ -52,8 +59,13 @@ export abstract class ShellDocuments extends ShellWords {
   protected readDocument(document: HereDocument): void {
     const { bodyEnd, next } = this.endOf(document);
     const refusal = document.command.inputRefusal();
-    if (document.quoted) this.placeUntil(bodyEnd, refusals.quotedDocument);
-    else {
+    if (document.quoted) {
+      const placement = {
+        ...refusals.quotedDocument,
+        document: { offset: document.offset, start: this.at, end: bodyEnd },
+      };
+      this.placeUntil(bodyEnd, placement);
+    } else {
       const outerEnd = this.end;
       this.end = bodyEnd;
       while (!this.done) {

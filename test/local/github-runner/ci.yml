@@ -82,5 +82,28 @@ jobs:
     steps:
       - { uses: actions/download-artifact@v4, with: { name: n-2 } }
       - run: echo second= $(cat n)
+  contexts:
+    runs-on: ${{ matrix.os }}-latest
+    strategy:
+      matrix: { os: [ubuntu, windows] }
+    steps:
+      - env: { ALL: "${{ toJSON(github) }}", RUNNER: "${{ toJSON(runner) }}" }
+        shell: python
+        run: |
+          import json, os
+          print("whole-contexts=", json.loads(os.environ["ALL"])["event"]["repository"]["default_branch"], json.loads(os.environ["RUNNER"])["os"])
+      - run: printf '[project]\nversion = "2.0"\nrequires-python = ">=3"\n' > pyproject.toml; echo V=7 >> $GITHUB_ENV
+      - { id: py, uses: actions/setup-python@v5, with: { python-version-file: pyproject.toml } }
+      - run: test -x "${{ steps.py.outputs.python-path }}" -a -d "${{ env.pythonLocation }}/bin" && echo python= found
+      - { uses: actions/upload-artifact@v4, with: { name: "late-${{ env.V }}-${{ matrix.os }}", path: pyproject.toml } }
+      - { if: failure(), uses: actions/upload-artifact@v4, with: { name: late-never, path: pyproject.toml } }
+  chosen:
+    needs: [contexts, computed]
+    runs-on: ${{ matrix.os }}
+    strategy:
+      matrix: { os: '${{ fromJSON(''["windows-latest", "ubuntu-latest"]'') }}' }
+    steps:
+      - { uses: actions/download-artifact@v4, with: { pattern: "{late-*,n-1}" } }
+      - run: echo chosen= ${{ matrix.os }} *
   call:
     uses: ./called.yml

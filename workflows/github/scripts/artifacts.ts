@@ -27,15 +27,21 @@ printf '%s\0' "\${list[@]}" | tar -C "$root" --null -chf - --hard-dereference -T
 echo "Artifact $NAME: \${#list[@]} files"
 `;
 
-/** `actions/download-artifact`, of those that the agent has put at the paths in the lines of STAGED. */
+/** `actions/download-artifact`, of those that the agent has put below STAGED, in a directory for each job. */
 export const download = bash`
-cd "$GITHUB_WORKSPACE"
+cd "$GITHUB_WORKSPACE"; shopt -s nullglob dotglob extglob
 case $TO in "~" | "~"/*) TO=$HOME\${TO#"~"};; esac
 mkdir -p -- "\${TO:-.}"; TO=$(cd -- "\${TO:-.}" && pwd)
-while IFS= read -r one; do
-  to=$TO; [ "$SEVERAL" != true ] || to=$TO/\${one##*/}
-  mkdir -p "$to"; cp -a "\${one:?}"/. "$to"; echo "Artifact in $to"
-done <<< "$STAGED"
-rm -rf .github-artifacts
+wanted=\${PATTERN:-*}; count=0
+while [[ $wanted =~ ^(.*)\{([^{}]*)\}(.*)$ ]]; do wanted="\${BASH_REMATCH[1]}@(\${BASH_REMATCH[2]//,/|})\${BASH_REMATCH[3]}"; done
+[ "\${wanted::1}" != '!' ] || wanted="!(\${wanted:1})"
+for one in "\${STAGED:?}"/*/*; do
+  if [ -n "$NAME" ]; then [ "\${one##*/}" = "$NAME" ]; else [[ \${one##*/} == $wanted ]]; fi || continue
+  to=$TO; [ -n "$NAME" ] || [ "$MERGE" = true ] || to=$TO/\${one##*/}
+  [ ! -d "$one" ] || one=$one/.
+  mkdir -p "$to"; cp -a "$one" "$to"; echo "Artifact in $to"; count=$((count + 1))
+done
+rm -rf "$STAGED"
+[ "$count" -gt 0 ] || [ -z "$NAME" ] || { echo "::error::Artifact not found for name: $NAME" >&2; exit 1; }
 echo "download-path=$TO" >> "$GITHUB_OUTPUT"
 `;
