@@ -26,7 +26,7 @@ export class JsonLimitError extends Error {
 }
 
 /** Deeper values would endanger the stack of every recursive walk; real manifests stay below 100. */
-const maxDepth = 512;
+export const maxJsonDepth = 512;
 
 /**
  * A copy that shares nothing with its source, with the meaning JSON text would give it: members that are undefined or
@@ -40,7 +40,7 @@ export function copyJson<T>(value: T, budget?: Budget): T {
 }
 
 function copy(value: unknown, budget: Budget | undefined, depth: number): unknown {
-  if (budget !== undefined && depth > maxDepth) throw new JsonLimitError("depth");
+  if (budget !== undefined && depth > maxJsonDepth) throw new JsonLimitError("depth");
   switch (typeof value) {
     case "string":
       charge(budget, value.length + 2);

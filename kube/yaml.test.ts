@@ -22,3 +22,8 @@ test.each(Object.entries(forms))(
 test("a text that never ends to nest is read only as far as it may go", () => {
   expect(() => checkYamlNesting("[".repeat(5_000_000))).toThrow(expect.objectContaining({ offset: 514 }));
 });
+
+test.each(["[", "]", "}"])("a text with %j without end behind its value is refused for the first of them", (piece) => {
+  const error = expect.objectContaining({ offset: 2, message: "brackets and commas belong to nothing" });
+  expect(() => checkYamlNesting(`[]${piece.repeat(3_000_000)}`)).toThrow(error);
+});

@@ -3,31 +3,50 @@ import { type CST, Parser } from "yaml";
 /** Lists and maps in each other that are read, as the API server of the local cluster takes of JSON; real manifests stay below 100. */
 const maxNesting = 512;
 
-/** Lists and maps of a YAML text stand in each other more often than anybody writes. */
+/** Lists and maps of a YAML text stand in each other more often than anybody writes, or as many brackets belong to none. */
 export class YamlNestingError extends Error {
   override readonly name = "YamlNestingError";
   /** Where the first one too many begins, in characters. */
   readonly offset: number;
 
-  constructor(offset: number) {
-    super("lists and maps are nested too deeply");
+  constructor(offset: number, message = "lists and maps are nested too deeply") {
+    super(message);
     this.offset = offset;
   }
 }
 
+const blank: ReadonlySet<string> = new Set(["space", "newline", "comment"]);
+
 /** Says of a text how deep it is while it reads it, and not when the stack has ended. */
 class ShallowParser extends Parser {
+  #strays = 0;
+  #firstStray: number | undefined;
+
   override *next(source: string): Generator<CST.Token, void> {
-    yield* super.next(source);
+    const { offset } = this;
+    for (const token of super.next(source)) {
+      if (token.type === "error") this.#noteStray(offset);
+      yield token;
+    }
+    // What follows the bracket that closes a list or map is kept with that one, whatever it is.
+    const top = this.stack.at(-1);
+    const last = top?.type === "flow-collection" && top.end.length > 1 ? top.end.at(-1) : undefined;
+    if (last?.offset === offset && !blank.has(last.type)) this.#noteStray(offset);
     // Below the lists and maps stands the document, and above them what they hold.
     if (this.stack.length > maxNesting + 2) throw new YamlNestingError(this.offset);
+  }
+
+  #noteStray(offset: number): void {
+    this.#firstStray ??= offset;
+    if (++this.#strays > maxNesting)
+      throw new YamlNestingError(this.#firstStray, "brackets and commas belong to nothing");
   }
 }
 
 /**
  * Refuses a text that the YAML library would take seconds for, and end the stack with: it reads by recursion.
  *
- * @throws YamlNestingError above 512 lists and maps in each other
+ * @throws YamlNestingError above 512 lists and maps in each other, or 512 pieces that fit nowhere: it makes an error of each
  */
 export function checkYamlNesting(text: string): void {
   for (const _ of new ShallowParser().parse(text)) {

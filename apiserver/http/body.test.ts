@@ -14,6 +14,11 @@ const refused: Record<string, { type: string; body: string; says: RegExp }> = {
     says: /no YAML: .*nested too deeply/,
   },
   "lists without end": { type: "application/yaml", body: "[".repeat(20_000), says: /no YAML: .*nested too deeply/ },
+  "JSON without end": {
+    type: "application/json",
+    body: `{"a": "\\"]]", "b": ${"[".repeat(5000)}${"]".repeat(5000)}}`,
+    says: /exceeded max depth/,
+  },
   "a key that is a list": { type: "application/yaml", body: "? ".repeat(400), says: /no YAML: .*keys must be strings/ },
   "an infinity of YAML": { type: "application/yaml", body: "a: -.inf", says: /no YAML: the number -Infinity/ },
   "no number of YAML": { type: "application/yaml", body: "a: {b: .NaN}", says: /no YAML: the number NaN/ },

@@ -1,5 +1,6 @@
 import { LineCounter, parseDocument } from "yaml";
 import { badRequest, unsupportedMediaType } from "#apiserver/errors.ts";
+import { maxJsonDepth } from "#kube/json.ts";
 import type { StatusError } from "#kube/transport.ts";
 import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { checkYamlNesting } from "#kube/yaml.ts";
@@ -47,6 +48,7 @@ export function readBody(method: string, bytes: Buffer, contentType: string): Bo
 }
 
 function readJson(text: string): Body {
+  if (isTooDeep(text)) throw badRequest("json: exceeded max depth");
   try {
     const places = () => memberPlaces(text);
     const value = finite(JSON.parse(text) as unknown, text);
@@ -54,6 +56,19 @@ function readJson(text: string): Body {
   } catch (error) {
     throw badRequest(`the body is no JSON: ${whyOf(error)}`);
   }
+}
+
+/** Whether lists and objects stand in each other more often than {@link copyJson} takes: what looks at a body first reads by recursion. */
+function isTooDeep(text: string): boolean {
+  let depth = 0;
+  for (let at = 0; at < text.length; at++) {
+    const char = text[at];
+    if (char === '"') {
+      for (at++; at < text.length && text[at] !== '"'; at++) if (text[at] === "\\") at++;
+    } else if (char === "]" || char === "}") depth--;
+    else if ((char === "[" || char === "{") && ++depth > maxJsonDepth + 1) return true;
+  }
+  return false;
 }
 
 function readProtobuf(bytes: Buffer): unknown {
@@ -71,7 +86,7 @@ function readYaml(text: string): Body {
   const lineCounter = new LineCounter();
   const document = parseYaml(text, lineCounter);
   const problem = document.errors.find(({ code }) => code !== "DUPLICATE_KEY");
-  if (problem !== undefined) throw noYaml(problem);
+  if (problem !== undefined) throw noYaml(`${problem.message} at line ${lineCounter.linePos(problem.pos[0]).line}`);
   const duplicates = document.errors.map(({ pos }) => {
     const { line } = lineCounter.linePos(pos[0]);
     const key = /^\s*["']?([^"':]+)/.exec(text.slice(pos[0]))?.[1]?.trim() ?? "";
@@ -88,8 +103,8 @@ function readYaml(text: string): Body {
 function parseYaml(text: string, lineCounter: LineCounter) {
   try {
     checkYamlNesting(text);
-    // A list as a key would become a text that doubles with each level.
-    return parseDocument(text, { strict: true, uniqueKeys: true, stringKeys: true, lineCounter });
+    // A list as a key would become a text that doubles with each level. A pretty error copies its line, however many it has.
+    return parseDocument(text, { strict: true, uniqueKeys: true, stringKeys: true, prettyErrors: false, lineCounter });
   } catch (error) {
     throw noYaml(error);
   }
