@@ -313,3 +313,9 @@ test.each([
   const file = await write("config", config({ server: "https://example.test" }, user));
   await expect(loadClusterAccess({ file }).credentials(false)).rejects.toThrow(message);
 });
+
+test("a kubeconfig that PowerShell has written is read", async () => {
+  const file = join((await directory()).path, "config");
+  await writeFile(file, `\uFEFF${config({ server: "https://cluster.invalid" }, {})}`, "utf16le");
+  expect(loadClusterAccess({ file }).server).toBe("https://cluster.invalid");
+});

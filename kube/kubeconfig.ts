@@ -10,6 +10,7 @@ import { impersonationHeaders } from "#kube/kubeconfig/impersonation.ts";
 import { type Entry, type Fields, type Kubeconfig, mergeKubeconfigs, text } from "#kube/kubeconfig/merge.ts";
 import { proxyFor } from "#kube/kubeconfig/proxy-choice.ts";
 import { systemClock } from "#kube/system-clock.ts";
+import { decodeText } from "#kube/text-file.ts";
 import { checkYamlNesting } from "#kube/yaml.ts";
 
 /** Where to find a cluster: what `httpTransport` needs beyond clock, randomness and logger. */
@@ -57,7 +58,8 @@ export function readKubeconfig(files: readonly string[]): Kubeconfig {
 
 function readYaml(file: string): unknown {
   try {
-    const content = readFileSync(file, "utf8");
+    const bytes = readFileSync(file);
+    const content = decodeText(bytes) ?? bytes.toString();
     checkYamlNesting(content);
     return parse(content, { logLevel: "error", stringKeys: true });
   } catch (cause) {

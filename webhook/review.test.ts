@@ -108,3 +108,16 @@ test("only the creation of a Run in a workspace is a matter of permission", asyn
   // What may not change is not known then.
   expect(await ask({ operation: "UPDATE", object: run() })).toMatchObject({ kind: "undecided" });
 });
+
+test("what kubectl may have changed in a workflow is warned of, with its place", async () => {
+  const env = { VERSION: 1.1, ID: 2 ** 60, COUNT: 5, CI: true, QUOTED: "1.10" };
+  const steps = [{ name: "s", run: "true", env: { A: 0.5 } }];
+  const object = workflow({ true: { ...job(), env, steps } });
+  const verdict = await review({ operation: "CREATE", kind: "Workflow", namespace: "n", object }, deps);
+  expect(verdict.kind === "admitted" && verdict.warnings.map((text) => text.split(":")[0])).toEqual([
+    "spec.jobs.true",
+    "spec.jobs.true.env.VERSION",
+    "spec.jobs.true.env.ID",
+    "spec.jobs.true.steps[0].env.A",
+  ]);
+});

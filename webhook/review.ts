@@ -9,6 +9,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { validateCreate, validateUpdate } from "#api/validation/index.ts";
 import type { Requester } from "#kube/requester.ts";
 import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
+import { changedByYaml } from "./changed-by-yaml.ts";
 import { usageWarnings } from "./live-templates.ts";
 import type { Lookups } from "./lookups.ts";
 import { runtimeErrors } from "./run-runtime.ts";
@@ -81,14 +82,16 @@ async function withReferences(request: Review, lookups: Lookups): Promise<Verdic
     if (oldObject !== undefined && jsonEqual((oldObject as Workflow).spec, spec)) return admitted;
     const scheduled = await judgeSchedule(object as Workflow, namespace, request.requester, lookups);
     if (scheduled.kind !== "admitted") return scheduled;
-    return verdictOf([], await usageWarnings(spec, namespace, lookups));
+    return verdictOf([], [...changedByYaml(spec), ...(await usageWarnings(spec, namespace, lookups))]);
   }
   // What a WorkflowRun refers to cannot change, and is frozen.
   if (operation === "UPDATE") return admitted;
   if (kind === "WorkflowAction")
     return verdictOf(await workflowActionErrors(object as WorkflowAction, namespace, lookups));
+  if (kind === "Action") return verdictOf([], changedByYaml((object as Action).spec));
   if (kind !== "WorkflowRun") return admitted;
-  return verdictOf(await workflowRunErrors(object as WorkflowRun, namespace, lookups));
+  const run = object as WorkflowRun;
+  return verdictOf(await workflowRunErrors(run, namespace, lookups), changedByYaml(run.spec));
 }
 
 /** What a change of a template makes wrong; what was wrong before is not held against it. */

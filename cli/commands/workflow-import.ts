@@ -30,7 +30,7 @@ async function run(paths: readonly string[], { namespace }: Flags, env: Environm
     import("../manifests/problem.ts"),
     import("yaml"),
   ]);
-  const { manifests, problems, warnings } = await parseFiles(paths, namespace, env.files, "default", "cluster");
+  const { manifests, problems, warnings } = await parseFiles(paths, namespace, env.files, "default", "kept");
   const notes = [...problems, ...warnings];
   const documents = manifests.map(({ file, resource, object }) => {
     const { namespace: place, ...metadata } = object.metadata;

@@ -17,7 +17,7 @@ spec:
       env: {VERSION: 1.10, ID: 1234567890123456789, PHONE: 033035600123, N: 5, COUNTRY: NO, EMPTY: , WHEN: 2026-01-02, HEX: 0x10}
       strategy:
         max-parallel: 2
-        matrix: {include: [{os: a, extra: yes, version: 1.5, code: 010}]}
+        matrix: {include: [{os: a, extra: yes, version: 1.5, code: 010, py: 3.10}]}
       steps: [{name: on, run: 8080, timeout: 5s, with: {flag: yes, level: 1.0}}]
 `;
 
@@ -44,7 +44,10 @@ test("what a Workflow types is what arrives, in keys and values", () => {
             WHEN: "2026-01-02",
             HEX: "0x10",
           },
-          strategy: { "max-parallel": 2, matrix: { include: [{ os: "a", extra: "yes", version: 1.5, code: 10 }] } },
+          strategy: {
+            "max-parallel": 2,
+            matrix: { include: [{ os: "a", extra: "yes", version: 1.5, code: "010", py: "3.10" }] },
+          },
           steps: [{ name: "on", run: "8080", timeout: "5s", with: { flag: "yes", level: "1.0" } }],
         },
       },
@@ -68,6 +71,29 @@ test.each([
     "inputs of a WorkflowRun, and its numbers",
     "kind: WorkflowRun\nspec: {workflowRef: {name: ci}, inputs: {version: 1.10}, parallelism: 2}",
     { workflowRef: { name: "ci" }, inputs: { version: "1.10" }, parallelism: 2 },
+  ],
+  [
+    "jobs that are needed, the inputs of a trigger, and the variables of a service",
+    `kind: Workflow
+spec:
+  on: {workflow_dispatch: {inputs: {a: {default: .}, b: {default: yes, options: [yes, no], required: true}}}}
+  jobs: {b: {needs: y, services: {db: {env: {V: 1.10}}}}, c: {needs: [y, n], concurrency: {group: no, cancel-in-progress: true}}}`,
+    {
+      on: {
+        workflow_dispatch: {
+          inputs: { a: { default: "." }, b: { default: "yes", options: ["yes", "no"], required: true } },
+        },
+      },
+      jobs: {
+        b: { needs: "y", services: { db: { env: { V: "1.10" } } } },
+        c: { needs: ["y", "n"], concurrency: { group: "no", "cancel-in-progress": true } },
+      },
+    },
+  ],
+  [
+    "labels of the Pods of a Runtime",
+    "kind: Runtime\nspec: {template: {metadata: {labels: {v: 1.10}, annotations: {on: no}}}}",
+    { template: { metadata: { labels: { v: "1.10" }, annotations: { on: "no" } } } },
   ],
   [
     "an anchor, by the place that has it first",

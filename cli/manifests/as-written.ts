@@ -18,13 +18,19 @@ import { configMaps, secrets } from "#kube/builtin.ts";
 type Reading =
   /** The text that was typed: `1.10`, `NO` and `0123` stay what they are. */
   | "text"
-  /** Any value, by YAML 1.2, as GitHub reads workflow files: `yes` is a text, `1.5` a number. */
+  /** Any value, by YAML 1.2: `yes` is a text, `1.5` a number; and `3.10`, which no number would say again, a text. */
   | "any"
   /** As it was read. */
   | "typed";
 
 /** Members whose values are single texts for us, although a manifest may write numbers and truth values. */
 const textMaps = new Set(["env", "with", "inputs"]);
+
+/** Fields of workflows that take values of several forms, and so have no schema to tell. */
+const freeFields: ReadonlyMap<string, Reading> = new Map([
+  ["needs", "text"],
+  ...["matrix", "on", "concurrency", "container", "services"].map((name) => [name, "any"] as const),
+]);
 
 /**
  * YAML 1.1, which kubectl reads, makes numbers and truth values of what people mean as text. Where a text is wanted, and in every
@@ -91,8 +97,8 @@ class Visitor {
 
   value(node: unknown, schema: TSchema | undefined, name: string): void {
     const target = this.#resolve(node);
-    // What is below a matrix is a value of the matrix too.
-    const free = name === "matrix" && schema?.type === undefined ? schema : undefined;
+    // What is below a field without a schema is read as that one.
+    const free = freeFields.has(name) && schema?.type === undefined ? schema : undefined;
     if (isSeq(target)) {
       // Aliases of aliases could have more places than there is time.
       if (this.#seen.has(target)) return;
@@ -102,6 +108,10 @@ class Visitor {
     }
     if (!isMap(target)) {
       this.#scalar(target, readingOf(schema, name));
+      return;
+    }
+    if (name === "metadata" && free === undefined) {
+      this.metadata(target);
       return;
     }
     const { properties, additionalProperties } = (schema ?? {}) as {
@@ -136,7 +146,8 @@ class Visitor {
     if (!isScalar(target) || reading === "typed") return;
     const text = written(target);
     if (text === undefined) return;
-    target.value = reading === "text" ? text : (parse(text, { version: "1.2", logLevel: "error" }) as unknown);
+    const value: unknown = reading === "text" ? text : parse(text, { version: "1.2", logLevel: "error" });
+    target.value = typeof value === "number" && String(value) !== text ? text : value;
   }
 
   #resolve(node: unknown): unknown {
@@ -149,5 +160,5 @@ function readingOf(schema: TSchema | undefined, name: string): Reading {
   if (schema.type === "string") return "text";
   // The default of an input is converted to the type of the input.
   if (schema.type === undefined && name === "default") return "text";
-  return name === "matrix" ? "any" : "typed";
+  return (schema.type === undefined && freeFields.get(name)) || "typed";
 }

@@ -76,3 +76,24 @@ test("what an import cannot say stands in a comment, and is told", async () => {
   expect(out.text).toMatch(/^# \/src\/.*docker-publish\.yml:8:9: .*runs in a container of its own/);
   expect(err.text).toMatch(/runs in a container of its own/);
 });
+
+test("what is imported takes the newest commit, and not that of the day of the import", async () => {
+  const { env, out } = fakeEnvironment({ ...files, repositoryOf: async () => ({ directory: "/src", sha: "c0ffee" }) });
+  await runCommand(["workflow", "import", "/src/.github/workflows/rust-cross.yml"], env);
+  expect([out.text.includes("github_sha"), out.text.includes("c0ffee")]).toEqual([true, false]);
+});
+
+test.each([
+  [
+    "a number that does not arrive as it is typed",
+    "{py: [3.10, 3.9]}",
+    [/:1:\d+: warning: 3\.10 is read as the number 3\.1/],
+  ],
+  ["a file that is nested without end", "[".repeat(100_000), [/nested too deeply/]],
+])("%s is told of", async (_, matrix, expected) => {
+  const text = `jobs: {a: {runs-on: ubuntu-latest, steps: [{run: x}], strategy: {matrix: ${matrix}}}}`;
+  const { env, out } = fakeEnvironment(fakeFiles({ "ci.yml": text }));
+  await runCommand(["workflow", "lint", "ci.yml"], env);
+  const lines = out.text.split("\n").filter((line) => line.startsWith("ci.yml"));
+  expect(lines).toEqual(expected.map((line) => expect.stringMatching(line)));
+});

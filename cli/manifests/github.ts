@@ -1,7 +1,9 @@
-import { LineCounter, parseDocument } from "yaml";
+import { type Document, LineCounter, parseDocument, visit } from "yaml";
 import type { KubeObject } from "#api/meta.ts";
 import { workflows } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import { decodeText } from "#kube/text-file.ts";
+import { checkYamlNesting, YamlNestingError } from "#kube/yaml.ts";
 import { isBuiltIn } from "#workflows/github/actions.ts";
 import { handingOn } from "#workflows/github/called.ts";
 import {
@@ -20,8 +22,11 @@ import type { Manifest } from "./manifest.ts";
 import type { Problem } from "./problem.ts";
 import { isThisMachine, machineObjects, runnerHere } from "./this-machine.ts";
 
-/** Where the jobs are to run: on this machine, with secrets of these names, or on the Runtimes of a cluster that have the names of the labels. */
-export type Machines = { readonly secrets: readonly string[] } | "cluster";
+/**
+ * Where the jobs are to run: on this machine, with secrets of these names, or on the Runtimes of a cluster that have the names of the labels.
+ * What is `kept` runs there some other day, on the commit that is the newest then.
+ */
+export type Machines = { readonly secrets: readonly string[] } | "cluster" | "kept";
 
 export interface GithubFile {
   readonly manifests: readonly Manifest[];
@@ -46,7 +51,8 @@ export async function readGithub(
   machines: Machines,
   files: InputFiles,
 ): Promise<GithubFile | undefined> {
-  if (!mayBeGithub(text)) return undefined;
+  // Of a text that is nested too deeply the reader of manifests tells.
+  if (!mayBeGithub(text) || !isShallow(text)) return undefined;
   const counter = new LineCounter();
   // YAML 1.2, as on GitHub: yes, on and 0123 are texts.
   const document = parseDocument(text, {
@@ -94,7 +100,9 @@ export async function readGithub(
     spec: handingOn(translated.spec, new Map(specs)),
   });
   const machinesHere =
-    machines !== "cluster" ? translated.runtimes.flatMap((name) => machineObjects(name, namespace, manifest)) : [];
+    typeof machines === "object"
+      ? translated.runtimes.flatMap((name) => machineObjects(name, namespace, manifest))
+      : [];
   const { findings } = translated;
   return {
     manifests: [...machinesHere, ...called.flatMap((one) => one.manifests), workflow],
@@ -103,10 +111,34 @@ export async function readGithub(
       ...called.flatMap((one) => one.problems),
     ],
     warnings: [
+      ...changedNumbers(document).map(({ offset, ...said }) => ({ file, ...positionOf(offset), ...said })),
       ...findings.filter(({ severity }) => severity === "warning").map(problem),
       ...called.flatMap((one) => one.warnings),
     ],
   };
+}
+
+function isShallow(text: string): boolean {
+  try {
+    checkYamlNesting(text);
+    return true;
+  } catch (error) {
+    if (error instanceof YamlNestingError) return false;
+    throw error;
+  }
+}
+
+/** Numbers that do not arrive as they are typed: Python 3.10 becomes 3.1. */
+function changedNumbers(document: Document) {
+  const found: { offset: number; message: string; advice: string }[] = [];
+  visit(document, {
+    Scalar(_, { value, source, range }) {
+      if (typeof value !== "number" || String(value) === source) return;
+      const message = `${source} is read as the number ${value}, as on GitHub`;
+      found.push({ offset: range?.[0] ?? 0, message, advice: "Put quotes around it." });
+    },
+  });
+  return found;
 }
 
 /** The workflows beside this one that its jobs are. */
@@ -129,7 +161,7 @@ async function calledBy(
       ...files,
       read: (path: string) => (path === file ? Promise.reject(new Error("a circle")) : files.read(path)),
     };
-    return bytes && readGithub(file, new TextDecoder().decode(bytes), namespace, machines, others);
+    return bytes && readGithub(file, decodeText(bytes) ?? "", namespace, machines, others);
   });
   return (await Promise.all(read)).filter((one) => one !== undefined);
 }
@@ -142,9 +174,10 @@ function originOf(path: string, origins: ReadonlyMap<string, string>): string {
 }
 
 function surroundings(
-  { directory, sha = "", branch = "", origin = "", defaultBranch = "main" }: Repository,
+  { directory, sha: today = "", branch = "", origin = "", defaultBranch = "main" }: Repository,
   machines: Machines,
 ): Surroundings {
+  const sha = machines === "kept" ? "" : today;
   const [, server = "https://github.com", repository = directory.replace(/^.*\//, "")] =
     /^(https?:\/\/[^/]+)\/(.+?)(?:\.git)?\/?$/.exec(origin.replace(/^git@([^:]+):/, "https://$1/")) ?? [];
   const [owner = ""] = repository.split("/");
@@ -166,7 +199,7 @@ function surroundings(
     "event.ref": branch === "" ? "" : `refs/heads/${branch}`,
     "event.head_commit.id": sha,
   };
-  if (machines === "cluster") {
+  if (typeof machines === "string") {
     // GitHub makes that one up for each run, and many actions ask for it without need.
     const hasSecret = (name: string) => name !== "GITHUB_TOKEN";
     return { github, isLocal: false, runner: { RUNNER_SOURCE: origin || directory }, runtimeOf: namedLike, hasSecret };
@@ -198,7 +231,7 @@ async function definitionsOf(
       : await files.actionSource(uses, github.server_url ?? "");
     for (const name of place === undefined ? [] : ["action.yml", "action.yaml"]) {
       const text = await files.read(`${place}/${name}`).catch(() => undefined);
-      const definition: unknown = text && parseDocument(new TextDecoder().decode(text), { version: "1.2" }).toJS();
+      const definition: unknown = text && definitionIn(decodeText(text) ?? "");
       if (!isMap(definition)) continue;
       found.set(uses, { ...definition, place: isLocal ? place : uses });
       open.push(...usedIn(definition.runs));
@@ -207,6 +240,8 @@ async function definitionsOf(
   }
   return found;
 }
+
+const definitionIn = (text: string): unknown => isShallow(text) && parseDocument(text, { version: "1.2" }).toJS();
 
 function usedIn(of: unknown): string[] {
   const steps = isMap(of) && Array.isArray(of.steps) ? of.steps : [];

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { workflows } from "#api/resources.ts";
+import { decodeText } from "#kube/text-file.ts";
 import type { InputFiles } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type Machines, readGithub } from "./github.ts";
@@ -121,22 +122,10 @@ async function readPath(path: string, files: InputFiles): Promise<[file: string,
   }
 }
 
-/** Marks at the begin of a text that say how it is encoded; PowerShell writes UTF-16 with one, and YAML wants it to be read. */
-const marks: readonly (readonly [encoding: string, bytes: readonly number[]])[] = [
-  ["utf-16le", [0xff, 0xfe]],
-  ["utf-16be", [0xfe, 0xff]],
-];
-
 function decode(name: string, bytes: Uint8Array): string {
-  const [encoding = "utf-8"] = marks.find(([, mark]) => mark.every((byte, index) => bytes[index] === byte)) ?? [];
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
-  } catch (error) {
-    throw new CliError(`${name} is not text in UTF-8, nor in UTF-16 with its mark`, {
-      advice: "Save it as UTF-8.",
-      cause: error,
-    });
-  }
+  const text = decodeText(bytes);
+  if (text !== undefined) return text;
+  throw new CliError(`${name} is not text in UTF-8, nor in UTF-16 with its mark`, { advice: "Save it as UTF-8." });
 }
 
 function unreadable(path: string, error: unknown): CliError {

@@ -49,7 +49,7 @@ function inputOf({ type, required, default: given, description, options }: Map_)
   return {
     type: kind,
     ...(required === true && given === undefined && { required: true }),
-    ...(given !== undefined && given !== null && { default: given }),
+    ...(given !== undefined && given !== null && { default: kind === "string" ? String(given) : given }),
     ...(typeof description === "string" && { description: description.slice(0, 1024) }),
     ...(kind === "choice" && Array.isArray(options) && { options: options.map(String) }),
   };
