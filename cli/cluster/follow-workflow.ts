@@ -71,7 +71,8 @@ export async function followWorkflowRun(
     return exitCodes.interrupted;
   }
   const { run: ended, used } = whole;
-  const lines = renderTree(ended, { now: clock.now(), color: out.color, used, ...(order && { order }) });
+  const height = out.isTerminal && { height: out.rows() };
+  const lines = renderTree(ended, { now: clock.now(), color: out.color, used, ...height, ...(order && { order }) });
   out.write(`${out.isTerminal ? "" : "\n"}${lines.map((line) => `${line}\n`).join("")}`);
   if (ended.status?.phase === "Succeeded") return exitCodes.succeeded;
   if (!env.interrupted.aborted) out.write((await failedOutput(ended, session)).map((line) => `${line}\n`).join(""));

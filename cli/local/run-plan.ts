@@ -104,6 +104,7 @@ async function inCluster(
       now: clock.now(),
       color: out.color,
       orderOf,
+      ...(out.isTerminal && { height: out.rows() }),
     });
     out.write(`\n${summary.map((line) => `${line}\n`).join("")}`);
     return resultOf(end, view, unfinished, options.timeoutMs);

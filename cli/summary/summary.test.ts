@@ -59,3 +59,13 @@ test("failures are red where there are colors", () => {
   });
   expect(lines.at(-1)).toBe("\u001b[31ma failed: x\u001b[0m");
 });
+
+test("on a terminal 200 jobs that went well are a count", () => {
+  const jobs = Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`j${n}`, { phase: "Succeeded" as const }]));
+  const view = { workflowRuns: [aWorkflowRun("ci-1", jobs, "Succeeded")], runs: [], waits: [] };
+  expect(summaryLines(view, [], tails({}), options)).toHaveLength(201);
+  expect(summaryLines(view, [], tails({}), { ...options, height: 30 })).toEqual([
+    "✔ ci-1  Succeeded",
+    "└─ ✔ 200 others  Succeeded",
+  ]);
+});

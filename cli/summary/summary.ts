@@ -11,21 +11,24 @@ export interface SummaryOptions {
   readonly now: number;
   readonly color: boolean;
   readonly orderOf: OrderOf;
+  /** Lines of a terminal: a tree with more has counts for what went well. */
+  readonly height?: number;
 }
 
-/** How everything ended: trees of jobs and steps with outputs and artifacts, then what failed. Nothing is cut. */
+/** How everything ended: trees of jobs and steps with outputs and artifacts, then what failed. No line is cut. */
 export function summaryLines(
   view: View,
   runs: readonly Run[],
   tails: Pick<Tails, "of">,
   options: SummaryOptions,
 ): string[] {
-  const { now, color, orderOf } = options;
+  const { orderOf, ...shown } = options;
+  const { now, color } = shown;
   const failures = failureLines(runs, tails, isMany(view), view.used);
   return [
     ...view.workflowRuns.flatMap((run) => {
       const order = orderOf(run.metadata.name);
-      return renderTree(run, { now, color, used: view.used, ...(order === undefined ? {} : { order }) });
+      return renderTree(run, { ...shown, used: view.used, ...(order === undefined ? {} : { order }) });
     }),
     ...view.runs.flatMap((run) => renderRun(run, { now, color })),
     ...(failures.length === 0 ? [] : ["", ...failures.map((line) => (color ? paint(line, "red") : line))]),

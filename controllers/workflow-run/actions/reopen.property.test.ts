@@ -1,7 +1,9 @@
 /** A matrix under one set of values after the other: who is kept, who runs, and that no past is lost. */
+
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type JobStatus, maxJobAttempts } from "#api/kinds/workflow-run.ts";
+import { timestamp } from "#api/time.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { retrySet } from "#workflows/retry-set.ts";
 import { reopenJobs } from "./reopen.ts";
@@ -47,7 +49,9 @@ test("instances are told by their values through any row of Retries", () => {
         const chosen = retrySet(compiled.plan, jobs, choice);
         if (!chosen.ok) throw new Error(chosen.message);
         const before = structuredClone(jobs);
-        jobs = reopenJobs(jobs, chosen.set, index + 2);
+        jobs = reopenJobs(jobs, chosen.set, index + 2, index * 1000);
+        // Its time is that of this attempt, like that of its run.
+        if (chosen.set.size > 0) expect(jobs.m?.startTime).toBe(timestamp(index * 1000));
         expect(Object.keys(jobs).sort()).toEqual(["m", ...list.map((_, at) => `m.${at}`)].sort());
         expect(list.map((_, at) => jobs[`m.${at}`]?.matrix?.n)).toEqual(list);
         for (const status of instancesOf(jobs)) {

@@ -1,4 +1,5 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { timestamp } from "#api/time.ts";
 import { formerInstances, reopen } from "#machines/job-status.ts";
 import { instanceKey } from "#workflows/matrix.ts";
 import { instanceKeys, type Placed, type Rerun } from "#workflows/retry-set.ts";
@@ -11,8 +12,14 @@ type Jobs = Readonly<Record<string, JobStatus>>;
  * The jobs of a run that goes on: those of the set with another attempt, the others as they were.
  *
  * @param runAttempt the attempt of the run that begins
+ * @param now milliseconds since the epoch
  */
-export function reopenJobs(jobs: Jobs, set: ReadonlyMap<string, Rerun>, runAttempt: number): Record<string, JobStatus> {
+export function reopenJobs(
+  jobs: Jobs,
+  set: ReadonlyMap<string, Rerun>,
+  runAttempt: number,
+  now: number,
+): Record<string, JobStatus> {
   const next = { ...jobs };
   for (const [id, rerun] of set) {
     const old = memberOf(jobs, id);
@@ -20,13 +27,19 @@ export function reopenJobs(jobs: Jobs, set: ReadonlyMap<string, Rerun>, runAttem
     const keys = instanceKeys(jobs, id);
     for (const key of keys) delete next[key];
     if (keys.length === 0) next[id] = reopen(old, { runAttempt, attempt: (old.attempt ?? 0) + 1 });
-    else Object.assign(next, reopenMatrix(jobs, id, old, rerun, runAttempt));
+    else Object.assign(next, reopenMatrix(jobs, id, old, rerun, { runAttempt, now }));
   }
   return next;
 }
 
 /** A job with a matrix and those of its instances that are known by now. */
-function reopenMatrix(jobs: Jobs, id: string, old: JobStatus, rerun: Rerun, runAttempt: number): Jobs {
+function reopenMatrix(
+  jobs: Jobs,
+  id: string,
+  old: JobStatus,
+  rerun: Rerun,
+  { runAttempt, now }: { readonly runAttempt: number; readonly now: number },
+): Jobs {
   const instances = instanceKeys(jobs, id).flatMap((key) => {
     const instance = memberOf(jobs, key);
     return instance === undefined ? [] : [[key, instance] as const];
@@ -40,7 +53,6 @@ function reopenMatrix(jobs: Jobs, id: string, old: JobStatus, rerun: Rerun, runA
   const group: JobStatus = { ...rest, ...formerInstances(old.former, left) };
   if (rerun === "all") return { [id]: group };
   const placed = rerun.map((each, index) => [instanceKey(id, index), place(jobs, group, each)] as const);
-  const { startTime } = old;
   const { former = [], ...fields } = group;
   const known = stillFormer(former, rerun);
   const begun: JobStatus = {
@@ -48,7 +60,7 @@ function reopenMatrix(jobs: Jobs, id: string, old: JobStatus, rerun: Rerun, runA
     phase: "Running",
     ...(known.length > 0 && { former: known }),
     instances: rerun.length,
-    ...(startTime !== undefined && { startTime }),
+    startTime: timestamp(now),
   };
   return { [id]: begun, ...Object.fromEntries(placed) };
 }

@@ -53,7 +53,7 @@ export function retry(action: WorkflowAction, context: ApplyContext): Verdict {
   const missing = missingArtifact(plan, jobs, set, runUids);
   if (missing !== undefined) return refuse("ArtifactMissing", missing);
   const runAttempt = (run.status?.attempt ?? 1) + 1;
-  const next = reopenJobs(jobs, set, runAttempt);
+  const next = reopenJobs(jobs, set, runAttempt, now);
   const given = isOther ? { inputs: { ...override.given } } : {};
   const grows = bytesOf({ ...given, next }) - bytesOf(jobs);
   if (isOther && grows > 0 && !context.room(grows)) {
