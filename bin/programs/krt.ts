@@ -1,7 +1,5 @@
-import { enableCompileCache } from "node:module";
+import "./compile-cache.ts";
 
-// The second start is faster: from TypeScript sources the compiler is not even loaded.
-enableCompileCache();
 const { main } = await import("../../cli/main.ts");
 const code = await main(process.argv.slice(2));
 // A pipe takes only so much at once; the rest waits for its reader.

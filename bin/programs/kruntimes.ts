@@ -1,7 +1,5 @@
-import { enableCompileCache } from "node:module";
+import "./compile-cache.ts";
 
-// The second start is faster, and from TypeScript sources 30 MB smaller: the compiler is not even loaded.
-enableCompileCache();
 const { components } = await import("./components.ts");
 const [name = "", ...args] = process.argv.slice(2);
 const start = components[name];

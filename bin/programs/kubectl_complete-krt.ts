@@ -1,5 +1,4 @@
-import { enableCompileCache } from "node:module";
+import "./compile-cache.ts";
 
-enableCompileCache();
 const { main } = await import("../../cli/main.ts");
 process.exitCode = await main(["__complete", "--kubectl", "--", ...process.argv.slice(2)]);

@@ -137,13 +137,14 @@ export class Execution implements ProcessListener {
   }
 
   async #start(): Promise<void> {
-    const argv = argvOf(this.#request, this.#world.interpreter);
+    const env = environmentOf(this.#request, this.#world.containerEnv, this.#world.executor);
+    const paths = { own: this.#request.env.PATH && env.PATH, container: this.#world.containerEnv.PATH };
+    const argv = argvOf(this.#request, this.#world.interpreter, paths);
     if ("message" in argv) {
       this.#fail(argv);
       return;
     }
     const [file = "", ...args] = argv;
-    const env = environmentOf(this.#request, this.#world.containerEnv, this.#world.executor);
     const { workingDir, input, terminal } = this.#request;
     const command = { file, args, env, workingDir, ...(input && { input }) };
     for (let tries = 1; ; tries++) {
@@ -159,7 +160,6 @@ export class Execution implements ProcessListener {
         // Whoever wrote the script may have forked meanwhile, and that child has it open until it executes its program.
         const busy = (error as NodeJS.ErrnoException).code === "ETXTBSY" && tries < busyTries;
         if (!busy) {
-          const paths = { own: this.#request.env.PATH, container: this.#world.containerEnv.PATH };
           this.#fail(startFailure(error, argv, paths));
           return;
         }

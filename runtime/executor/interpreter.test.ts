@@ -151,3 +151,12 @@ test("a PATH of the Run's own that hides a program is named as the cause", () =>
   expect(told("/opt/tool/bin", "frob")).toBe("frob was not found");
   expect(told(undefined, "frob")).toBe("frob was not found");
 });
+
+test("so it is where the first line of a script has env look for it", async () => {
+  const script = `${directory}/by-env`;
+  await writeFile(script, "#!/usr/bin/env bash\ntrue\n", { mode: 0o755 });
+  const argv = (own: string | undefined) =>
+    argvOf({ ...base, workingDir: directory, args: [], script }, ["sh"], { own, container: process.env.PATH });
+  expect(argv("/opt/tool/bin")).toEqual({ exitCode: 127, message: expect.stringContaining("because env sets PATH") });
+  expect([argv(undefined), argv(process.env.PATH)]).toEqual([[script], [script]]);
+});

@@ -56,7 +56,11 @@ export interface StartFailure {
 }
 
 /** The whole command of a request, or why there is none. */
-export function argvOf(request: ExecuteRequest, standard: readonly string[]): readonly string[] | StartFailure {
+export function argvOf(
+  request: ExecuteRequest,
+  standard: readonly string[],
+  paths: SearchPaths = {},
+): readonly string[] | StartFailure {
   if (!statOf(request.workingDir)?.isDirectory()) {
     return { exitCode: 127, message: `the working directory ${request.workingDir} does not exist` };
   }
@@ -64,7 +68,12 @@ export function argvOf(request: ExecuteRequest, standard: readonly string[]): re
   if (script === undefined) return args;
   const head = headOf(script);
   if (head === undefined) return { exitCode: 127, message: `the script ${script} is not a file that can be read` };
-  if (head.startsWith("#!") && isExecutable(script)) return [script, ...args];
+  if (head.startsWith("#!") && isExecutable(script)) {
+    // `env` would only say that there is no such file.
+    const [, program] = /^#! *\S*\/env +([^\s-]\S*)/.exec(head) ?? [];
+    const message = program && hidden(program, paths);
+    return message ? { exitCode: 127, message } : [script, ...args];
+  }
   const prefix = request.interpreter !== undefined && request.interpreter.length > 0 ? request.interpreter : standard;
   return [...prefix, script, ...args];
 }
