@@ -213,3 +213,11 @@ test("an executor whose directory is removed ends by itself, with what it starte
   expect(childrenOf(socketPath)).toEqual([]);
   client.close();
 });
+
+test("an executor whose starter is gone ends by itself", async () => {
+  const socketPath = `${directory}/orphan.sock`;
+  const executor = await startTestExecutor(socketPath, { below: ["sh", "-c", '"$@"; exit', "sh"] });
+  expect(existsSync(socketPath)).toBe(true);
+  await executor.end("SIGKILL");
+  await expect.poll(() => existsSync(socketPath)).toBe(false);
+});

@@ -167,7 +167,9 @@ test.concurrent("a daemon that hides in a session of its own without output is f
 });
 
 test.concurrent("what a filter behind the script still writes is not lost", async () => {
-  const id = await startScript("exec > >(sleep 0.2; sed s/^/filtered:/)\nprintf 'one\\ntwo\\n'");
+  const id = await startScript(
+    "exec > >(while kill -0 $$ 2>/dev/null; do sleep 0.01; done; sed s/^/filtered:/)\nprintf 'one\\ntwo\\n'",
+  );
   expect(await outcome(id)).toMatchObject({ stdout: "filtered:one\nfiltered:two\n", leftoverProcesses: 0 });
 });
 

@@ -12,16 +12,31 @@ export interface TestExecutor {
   end(signal: "SIGTERM" | "SIGKILL"): Promise<{ readonly code: number | null; readonly signal: string | null }>;
 }
 
+interface TestOptions {
+  readonly command?: readonly string[];
+  readonly retainedBytes?: number;
+  /** A program that starts it, and is what gets the signals. */
+  readonly below?: readonly string[];
+}
+
 /** Resolves when it serves. */
 export async function startTestExecutor(
   socketPath: string,
-  options: { readonly command?: readonly string[]; readonly retainedBytes?: number } = {},
+  { below = [], ...options }: TestOptions = {},
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<TestExecutor> {
   const main = new URL("../executor/main.ts", import.meta.url).href;
   const whole = JSON.stringify({ interpreter: "bash", ...options, socketPath });
   const code = `import { runExecutor } from "${main}"; await runExecutor(${whole});`;
-  const child = spawn(process.execPath, [...executorNodeArguments, "--input-type=module", "--eval", code], {
+  const [program = "", ...args] = [
+    ...below,
+    process.execPath,
+    ...executorNodeArguments,
+    "--input-type=module",
+    "--eval",
+    code,
+  ];
+  const child = spawn(program, args, {
     stdio: ["ignore", "ignore", "pipe"],
     env,
   });

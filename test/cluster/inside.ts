@@ -64,3 +64,9 @@ export const evict = (namespace: string, pod: string) =>
   attempt("kubectl", ["create", "--raw", `/api/v1/namespaces/${namespace}/pods/${pod}/eviction`, "-f", "-"], {
     input: JSON.stringify({ apiVersion: "policy/v1", kind: "Eviction", metadata: { name: pod, namespace } }),
   });
+
+/** A line of a script that holds it until {@link letGo}. */
+export const held = "until [ -e /tmp/released ]; do sleep 0.1; done";
+
+/** Lets what is {@link held} in a Pod go on. */
+export const letGo = (pod: PodRef): Promise<string> => inPod(pod, "touch /tmp/released");

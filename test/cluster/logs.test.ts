@@ -10,7 +10,7 @@ import { runs } from "#api/resources.ts";
 import { createLogs, fromStart, type LogItem } from "#client/logs/logs.ts";
 import { namespaces, pods } from "#kube/builtin.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
-import { inPod } from "./inside.ts";
+import { held, inPod, letGo } from "./inside.ts";
 import { KrtUser } from "./krt.ts";
 import {
   bashRun,
@@ -75,11 +75,13 @@ test("a snapshot has what a Run printed, and kubectl gets it as it is", async ()
 
 test("a Run that goes on is followed to its end, and from every cursor again", async () => {
   const client = adminClient();
-  const script = "for n in 1 2 3 4 5; do echo line $n; sleep 0.4; done";
+  const script = `for n in 1 2 3 4 5; do echo line $n; ${held}; done`;
   const run = await client.of(runs).create(bashRun(namespace.name, "slow", script));
   await until(client, runs, run.metadata, ({ status }) => status?.phase === "Running");
   const logs = logsOf(client);
-  const items = await collect(await logs.getLogs(namespace.name, "slow", { follow: true, cursor: fromStart }).stream());
+  const followed = await logs.getLogs(namespace.name, "slow", { follow: true, cursor: fromStart }).stream();
+  await letGo({ namespace: namespace.name, name: pod });
+  const items = await collect(followed);
   const lines = [1, 2, 3, 4, 5].map((n) => `line ${n}`);
   expect(messages(items)).toEqual(lines);
   for (const [n, { cursor }] of items.entries()) {
@@ -255,7 +257,8 @@ test("through container runtime and node every byte comes as it was printed: 2 M
 
 test("an agent that is killed while a Run is followed: nothing is missing and nothing comes twice", async () => {
   const client = adminClient();
-  const script = "for n in $(seq 1 60); do echo line $n; sleep 0.1; done";
+  const script =
+    "for n in $(seq 1 60); do echo line $n; while [ $n = 40 -a ! -e /tmp/killed ]; do sleep 0.1; done; sleep 0.05; done";
   const run = await client.of(runs).create(bashRun(namespace.name, "agent-dies", script));
   const restarts = async () => {
     const { status } = await client.of(pods).get({ name: pod, namespace: namespace.name });
@@ -271,6 +274,7 @@ test("an agent that is killed while a Run is followed: nothing is missing and no
       // Every process but the first of the container, which ends with the agent. The image has a shell, and no other programs.
       const kill = "kill -9 -1";
       killed = attempt("kubectl", ["exec", "-n", namespace.name, pod, "-c", "runtimed", "--", "sh", "-c", kill]);
+      killed = killed.then(() => inPod({ namespace: namespace.name, name: pod }, "touch /tmp/killed"));
     }
   }
   await killed;

@@ -1,8 +1,9 @@
 /** What a Pod, its containers and the ways to remove it do to the Runs on it: no attempt is lost or repeated in silence. */
+
 import { beforeAll, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
-import { crash, evict } from "./inside.ts";
+import { crash, evict, held, letGo } from "./inside.ts";
 import { bashRun, bashRuntime, finished, installPlatform, podsOf, readyRuntime } from "./platform.ts";
 import { adminClient, kubectl, testNamespace, until } from "./support.ts";
 
@@ -24,12 +25,13 @@ test("an agent that crashes goes on with what runs: the same attempt, started on
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
   const name = pod?.metadata.name ?? "";
   // What is outside of the Run's directory tells how often it was started.
-  const script = 'echo start >>/tmp/starts; sleep 8; echo "starts=$(wc -l </tmp/starts)" >>"$KRUNTIME_OUTPUTS"';
+  const script = `echo start >>/tmp/starts; ${held}; echo "starts=$(wc -l </tmp/starts)" >>"$KRUNTIME_OUTPUTS"`;
   const run = await client.of(runs).create(bashRun(namespace.name, "long", script));
   await running(client, run.metadata);
   await crash({ namespace: namespace.name, name }, "runtimed");
   // Created while nobody is there to take it.
   const next = await client.of(runs).create(bashRun(namespace.name, "next", "true"));
+  await letGo({ namespace: namespace.name, name });
   expect((await finished(client, run)).status).toMatchObject({
     phase: "Succeeded",
     attempt: 1,
@@ -103,7 +105,7 @@ test("an evicted Pod may bring its Runs to an end; what takes longer than the dr
   await using namespace = await testNamespace("evict");
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name, { drain: { timeout: "8s" } }));
   const name = pod?.metadata.name ?? "";
-  const short = await client.of(runs).create(bashRun(namespace.name, "short", "sleep 4"));
+  const short = await client.of(runs).create(bashRun(namespace.name, "short", held));
   const long = await client.of(runs).create(bashRun(namespace.name, "long", "sleep 600"));
   const retryPolicy = { maxAttempts: 2, backoff: "100ms" };
   const again = await client
@@ -111,6 +113,7 @@ test("an evicted Pod may bring its Runs to an end; what takes longer than the dr
     .create(bashRun(namespace.name, "again", 'test "$KRUNTIME_ATTEMPT" = 2 || sleep 600', { retryPolicy }));
   await Promise.all([short, long, again].map(({ metadata }) => running(client, metadata)));
   expect((await evict(namespace.name, name)).code).toBe(0);
+  await letGo({ namespace: namespace.name, name });
   expect((await finished(client, short)).status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: name });
   const ended = (await finished(client, long)).status;
   expect(ended, ended?.message).toMatchObject({ phase: "Failed", reason: "PodEvicted", attempt: 1 });

@@ -41,7 +41,7 @@ test("a token taken from a Pod is worth its own Runs, and nothing of another Pod
   ]);
   const thief = clientWithToken(token.trim());
 
-  await Promise.all(["a", "b"].map((name) => admin.of(runs).create(bashRun(namespace.name, name, "sleep 30"))));
+  await Promise.all(["a", "b"].map((name) => admin.of(runs).create(bashRun(namespace.name, name, "sleep 600"))));
   const started = await Promise.all(
     ["a", "b"].map((name) =>
       until(admin, runs, { name, namespace: namespace.name }, ({ status }) => status?.phase === "Running"),

@@ -1,4 +1,5 @@
 /** Pools of a real cluster: what is wrong is told and recovers, Pods are replaced without losing work. */
+
 import { beforeAll, expect, test } from "vitest";
 import { findCondition } from "#api/conditions.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -6,6 +7,7 @@ import { annotations } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { type Pod, pods, roleBindings } from "#kube/builtin.ts";
+import { held, letGo } from "./inside.ts";
 import {
   bashRun,
   bashRuntime,
@@ -180,9 +182,10 @@ test("a Pod that is deleted by kubectl brings its Runs to an end before it goes"
   const client = adminClient();
   await using namespace = await testNamespace("drain");
   const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
-  const run = await client.of(runs).create(bashRun(namespace.name, "long", "sleep 8; echo done"));
+  const run = await client.of(runs).create(bashRun(namespace.name, "long", held));
   await until(client, runs, run.metadata, ({ status }) => status?.phase === "Running");
   await kubectl(["delete", "pod", "-n", namespace.name, pod?.metadata.name ?? "", "--wait=false"]);
+  await letGo({ namespace: namespace.name, name: pod?.metadata.name ?? "" });
   const { status } = await finished(client, run);
   expect(status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: pod?.metadata.name });
   // Nothing is left to wait for: it does not sit out its grace period of minutes.
@@ -196,7 +199,7 @@ test("kubectl scale grows and shrinks a pool; a Pod with a Run in its workspace 
   await apply([workspaceOf(namespace.name, "files")]);
   const run = await client
     .of(runs)
-    .create(bashRun(namespace.name, "long", "sleep 20", { workspace: { name: "files" } }));
+    .create(bashRun(namespace.name, "long", "sleep 600", { workspace: { name: "files" } }));
   const { status } = await until(client, runs, run.metadata, (one) => one.status?.phase === "Running");
   await kubectl(["scale", "runtime/bash", "-n", namespace.name, "--replicas=3"]);
   await readyPods(client, namespace.name, "bash", 3);

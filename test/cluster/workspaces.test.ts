@@ -1,4 +1,5 @@
 /** The life of a workspace on a real cluster: where it is bound, when it goes, and what becomes of it when its Pod does. */
+
 import { beforeAll, expect, test } from "vitest";
 import { fnv1a32 } from "#api/hash.ts";
 import type { PersistentWorkspace, PersistentWorkspaceSpec } from "#api/kinds/persistent-workspace.ts";
@@ -6,7 +7,7 @@ import { workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
 import { conditionOf, type Pod, pods } from "#kube/builtin.ts";
-import { crash, crashWhileRemoving, inPod, signalAgent } from "./inside.ts";
+import { crash, crashWhileRemoving, held, inPod, letGo, signalAgent } from "./inside.ts";
 import { bashRun, bashRuntime, finished, installPlatform, readyPods, readyRuntime } from "./platform.ts";
 import { adminClient, apply, attempt, image, kubectl, testNamespace, until, untilGone } from "./support.ts";
 
@@ -211,7 +212,7 @@ const forced = (namespace: string, { metadata }: Pod) =>
 const losses: Record<string, Loss> = {
   "is deleted": { script: "sleep 600", lose: forced, reason: /^BoundPod(Deleted|Deleting)$/, run: "Failed" },
   "is on its way out, while its Runs still finish": {
-    script: "sleep 4; cat file",
+    script: `${held}; cat file`,
     lose: (namespace, { metadata }) => kubectl(["delete", "pod", metadata.name, "-n", namespace, "--wait=false"]),
     reason: /^BoundPodDeleting$/,
     run: "Succeeded",
@@ -264,6 +265,7 @@ test.concurrent.each(Object.entries(losses))(
     await loss.lose(namespace.name, pod);
     const lost = await here.until("ws", ({ status }) => status?.phase === "Lost");
     expect(lost.status?.reason).toMatch(loss.reason);
+    if (loss.script.includes(held)) await letGo({ namespace: namespace.name, name: pod.metadata.name });
     const ended = await finished(client, run);
     expect(ended.status?.phase, ended.status?.message).toBe(loss.run);
 

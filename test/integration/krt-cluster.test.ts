@@ -603,3 +603,13 @@ test.each(Object.entries(mistakes))("%s: one clear line, and the next step", asy
   const ended = await krt(...args);
   expect(ended).toEqual({ code, out: "", err: expect.stringMatching(want) });
 });
+
+test("what comes through standard input is not lost without a word", async () => {
+  const { code, err } = await krtHere(cluster.cluster.kubeconfig, ["run", "--", "cat"], withInput("hello\n"));
+  expect([code, err]).toEqual([0, expect.stringContaining("a Run has no standard input")]);
+});
+
+test("where there is no Runtime at all, the advice is how a local cluster gets one", async () => {
+  const { code, err } = await krt("run", "-n", "kube-system", "--", "true");
+  expect([code, err]).toEqual([5, expect.stringContaining("`krt local up --runtimes bash` makes one")]);
+});

@@ -99,11 +99,16 @@ test("output is byte-exact: carriage returns, empty lines, bytes that are no tex
 });
 
 test("a program that prints records of another Run shows them in its own log only", async () => {
-  await cluster.create(runs, bashRun("victim", "echo secret of the victim; sleep 0.3"));
+  const forgedAll = `${cluster.directory}/forged`;
+  await cluster.create(
+    runs,
+    bashRun("victim", `echo secret of the victim; until [ -e ${forgedAll} ]; do sleep 0.02; done`),
+  );
   const victim = await cluster.until(runs, "victim", ({ status }) => status?.phase === "Running");
   const forged = `{"run":"${victim.metadata.uid}","attempt":1,"seq":2,"time":"2026-01-01T00:00:00.000000Z","stream":"stdout","message":"forged"}`;
   await cluster.create(runs, bashRun("forger", `printf '%s\\n' '${forged}' ; printf '\\n%s' '${forged}' >&2`));
   expect(messages(await follow("forger"))).toEqual([forged, "", forged]);
+  await writeFile(forgedAll, "");
   expect(messages(await follow("victim"))).toEqual(["secret of the victim"]);
   expect(await logs.getLogs(namespace, "forger").do().raw()).not.toContain("secret of the victim");
 });
@@ -144,14 +149,17 @@ test("attempts of a Run follow each other, also when its Pod is lost between the
 });
 
 test("an agent that is killed while a Run is followed loses nothing that came before, and goes on", async () => {
-  const script = "for n in $(seq 1 40); do echo line $n; sleep 0.02; done";
+  const killed = `${cluster.directory}/killed`;
+  const script = `for n in $(seq 1 40); do echo line $n; until [ $n != 30 -o -e ${killed} ]; do sleep 0.02; done; sleep 0.02; done`;
   await cluster.create(runs, bashRun("agent-killed", script, { runtime: "other" }));
   const [pod] = await cluster.pods("other");
   const stream = await logs.getLogs(namespace, "agent-killed", { follow: true }).stream();
   const items: LogItem[] = [];
   for await (const item of stream) {
     items.push(item);
-    if (items.length === 10) cluster.cluster.node.crash({ name: pod?.metadata.name ?? "", namespace }, "runtimed");
+    if (items.length !== 10) continue;
+    cluster.cluster.node.crash({ name: pod?.metadata.name ?? "", namespace }, "runtimed");
+    await writeFile(killed, "");
   }
   const restart = items.findIndex((item) => item.stream === "system" && item.message.includes("the agent restarted"));
   expect(restart).toBeGreaterThanOrEqual(10);

@@ -62,8 +62,10 @@ const release = (name: string) => writeFile(`${outside}/${name}.end`, "");
 
 test("however a Run ends, the files in its workspace stay: failed, out of time, cancelled, deleted", async () => {
   const directory = await workspace("kept");
-  await cluster.create(runs, inWorkspace("fails", "kept", "echo 1 > failed; exit 1"));
-  await cluster.create(runs, inWorkspace("late", "kept", `echo 2 > late; ${held("late")}`, { timeout: "1s" }));
+  // What is out of time may not have come to write anything.
+  await cluster.create(runs, inWorkspace("fails", "kept", "echo 1 > failed; echo 2 > late; exit 1"));
+  await cluster.finished("fails");
+  await cluster.create(runs, inWorkspace("late", "kept", held("late"), { timeout: "1s" }));
   await cluster.create(runs, inWorkspace("cancelled", "kept", `echo 3 > cancelled; ${held("cancelled")}`));
   await cluster.create(runs, inWorkspace("deleted", "kept", `echo 4 > deleted; ${held("deleted")}`));
   await begun("cancelled");

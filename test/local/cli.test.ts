@@ -162,13 +162,18 @@ test("a reader that goes away ends it, and everything", async () => {
   await process.cleanUp();
 });
 
-test("what is not over in time is named, with what it waits for", async () => {
-  const { code, out, err, left } = await local("idle.yaml", "--timeout", "6s");
+test("what waits for long is named, with what it waits for", async () => {
+  const process = await Krt.start(["local", "run", "idle.yaml"], { cwd: directory });
+  await process.until("waiting waits: NoReadyPods: Runtime bash has no ready Pod. ");
+  process.child.kill("SIGINT");
+  expect((await process.ended).code).toBe(130);
+  await process.cleanUp();
+});
+
+test("what is not over in time is named", async () => {
+  const { code, err, left } = await local("idle.yaml", "--timeout", "1s");
   expect({ code, left }).toEqual({ code: 3, left: nothing });
-  expect(out).toMatch(/^waiting waits: NoReadyPods: Runtime bash has no ready Pod\. /m);
-  expect(err).toMatch(
-    /^krt: not everything was over after 6s\n {5}waiting \(NoReadyPods: Runtime bash has no ready Pod\..*\)\n {5}Raise --timeout/,
-  );
+  expect(err).toMatch(/^krt: not everything was over after 1s\n {5}waiting \(.+\)\n {5}Raise --timeout/);
 });
 
 test("with --keep the directory stays, and artifacts and workspaces are where it says", async () => {

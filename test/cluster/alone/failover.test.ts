@@ -3,6 +3,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { leases, pods } from "#kube/builtin.ts";
+import { held, letGo } from "../inside.ts";
 import { crash, leaderOf } from "../leader.ts";
 import {
   bashRun,
@@ -59,7 +60,7 @@ test("Runs are placed again after the scheduler at work was killed", async () =>
 test("a workflow goes on after the controller at work was killed, and no step runs twice", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("controller");
-  await readyRuntime(client, bashRuntime(namespace.name));
+  const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
   const step = (name: string) => ({ name, run: `echo ${name} >>log` });
   const created = await client.of(workflowRuns).create({
     metadata: { name: "chain", namespace: namespace.name },
@@ -69,7 +70,7 @@ test("a workflow goes on after the controller at work was killed, and no step ru
           "runs-on": "bash",
           steps: [
             step("one"),
-            { name: "two", run: "echo two >>log; sleep 3" },
+            { name: "two", run: `echo two >>log; ${held}` },
             step("three"),
             { name: "check", run: 'test "$(tr "\\n" " " <log)" = "one two three "' },
           ],
@@ -80,6 +81,7 @@ test("a workflow goes on after the controller at work was killed, and no step ru
   const stepPhase = (index: number) => (run: typeof created) => run.status?.jobs?.build?.steps?.[index]?.phase;
   await until(client, workflowRuns, created.metadata, (run) => stepPhase(1)(run) === "Running");
   await crash(await leaderOf("controller"));
+  await letGo({ namespace: namespace.name, name: pod?.metadata.name ?? "" });
   const { status } = await until(
     client,
     workflowRuns,

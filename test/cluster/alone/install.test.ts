@@ -1,7 +1,9 @@
 /** The life of an installation: upgrades keep what must be kept, an uninstall keeps what belongs to users. */
+
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { secrets } from "#kube/builtin.ts";
+import { held, letGo } from "../inside.ts";
 import {
   bashRun,
   bashRuntime,
@@ -28,11 +30,12 @@ test("an upgrade keeps the certificate, the warm Pods and the Runs on them", asy
   await readyRuntime(client, bashRuntime(namespace.name));
   const before = await podsOf(client, namespace.name, "bash");
   const stored = await certificate();
-  const run = await client.of(runs).create(bashRun(namespace.name, "long", "sleep 10"));
+  const run = await client.of(runs).create(bashRun(namespace.name, "long", held));
   await until(client, runs, run.metadata, ({ status }) => status?.phase === "Running");
   const change = { scheduler: { logLevel: "debug" }, controller: { logLevel: "debug" } };
   await installPlatform(change);
   expect(await certificate()).toBe(stored);
+  await letGo({ namespace: namespace.name, name: before[0]?.metadata.name ?? "" });
   expect((await finished(client, run)).status).toMatchObject({ phase: "Succeeded", attempt: 1 });
   expect(await podsOf(client, namespace.name, "bash")).toMatchObject(
     before.map(({ metadata }) => ({ metadata: { uid: metadata.uid } })),

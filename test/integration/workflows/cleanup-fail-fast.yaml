@@ -6,7 +6,12 @@ run:
       strategy: { matrix: { n: [1, 2] } }
       steps:
         - { name: lock, run: 'echo "${{ matrix.n }}" > lock' }
-        - { name: work, run: "if test ${{ matrix.n }} = 1; then sleep 1; exit 1; fi; sleep 60" }
+        # The first one fails when the second is at work.
+        - name: work
+          run: |
+            begun="/tmp/begun-${{ run.uid }}"
+            if test ${{ matrix.n }} = 2; then touch "$begun"; exec sleep 600; fi
+            until rm "$begun" 2> /dev/null; do sleep 0.05; done; exit 1
         - { name: unlock, if: cancelled(), run: test "$(cat lock)" = 2 }
 expect:
   phase: Failed

@@ -1,0 +1,73 @@
+import { expect, test } from "vitest";
+import { kinds } from "#api/crd/kinds.ts";
+import { labels } from "#api/labels.ts";
+import { createClient } from "#kube/client.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { type ApiRequest, StatusError, type Transport } from "#kube/transport.ts";
+import { examine } from "./examine.ts";
+
+const clock = new VirtualClock();
+const lease = (aheadMs: number) => ({
+  items: [{ metadata: { name: "n1" }, spec: { renewTime: new Date(clock.now() + aheadMs).toISOString() } }],
+});
+const deployment = (version: string) => (component: string) => ({
+  metadata: { labels: { [labels.component]: component, "app.kubernetes.io/version": version } },
+  spec: { replicas: 1, template: { spec: {} } },
+  status: { readyReplicas: 1 },
+});
+const installed = (version: string) => ({ items: ["scheduler", "controller", "webhook"].map(deployment(version)) });
+const service = (status: string) => ({
+  status: { conditions: [{ type: "Available", status, reason: "MissingEndpoints", message: "none" }] },
+});
+
+/** Answers of a cluster that is in order, by the end of their path. */
+const sound: Record<string, object | undefined> = {
+  "/apis": { groups: [{ name: "apiregistration.k8s.io" }] },
+  "/version": { gitVersion: "v1.34.4", minor: "34" },
+  "/kruntimes.io/v1alpha1": { resources: Object.keys(kinds).map((kind) => ({ kind })) },
+  "/deployments": installed("1.0.0"),
+  "logs.kruntimes.io": service("True"),
+  "sessions.kruntimes.io": service("True"),
+  "/leases": lease(-9000),
+};
+
+async function findings(change: typeof sound): Promise<string[]> {
+  const request = async ({ path }: ApiRequest) => {
+    const [, answer] = Object.entries({ ...sound, ...change }).find(([end]) => path.endsWith(end)) ?? [];
+    if (answer === undefined) throw new StatusError({ code: 404, reason: "NotFound", message: path } as never);
+    return answer;
+  };
+  const client = createClient({ request } as Transport);
+  const patient = { client, clock, random: seededRandom(1), namespace: "default", only: undefined, version: "1.0.0" };
+  const all = await Array.fromAsync(examine(patient));
+  return all.flatMap(({ check, level, text, advice }) => (advice === undefined ? [] : [`${level} ${check}: ${text}`]));
+}
+
+test.each<[typeof sound, string[]]>([
+  [{}, []],
+  [{ "/version": { gitVersion: "v1.31.2", minor: "31+" } }, ["BROKEN versions: Kubernetes is v1.31.2"]],
+  [{ "/deployments": installed("0.9.0") }, ["warning versions: Kubernetes v1.34.4, kruntimes 0.9.0, krt 1.0.0"]],
+  [
+    {
+      "/kruntimes.io/v1alpha1": {
+        resources: Object.keys(kinds)
+          .filter((kind) => kind !== "Action")
+          .map((kind) => ({ kind })),
+      },
+    },
+    ["BROKEN kinds: the cluster does not know Action"],
+  ],
+  [
+    { "logs.kruntimes.io": service("False") },
+    ["BROKEN APIServices: v1alpha1.logs.kruntimes.io: MissingEndpoints: none"],
+  ],
+  [
+    { "sessions.kruntimes.io": undefined },
+    ["warning APIServices: there is no v1alpha1.sessions.kruntimes.io, so krt has no sessions"],
+  ],
+  [{ "/leases": lease(30_000) }, ["warning clocks: node n1 is 30 s ahead of this machine"]],
+  [{ "/leases": lease(-60_000) }, ["warning clocks: node n1 is 60 s behind this machine, or down"]],
+])("what is wrong is found, with an advice: %j", async (change, expected) => {
+  expect(await findings(change)).toEqual(expected);
+});
