@@ -29,7 +29,11 @@ export async function lintFiles(
   ];
   const server = judge(clock, random);
   try {
-    const findings = ordered([...broken, ...(await lint(manifests, server.client))]);
+    // What the translation of a GitHub workflow has refused, the compiler refuses again in what became of it.
+    const isKnown = ({ file, message }: Finding) =>
+      problems.some((one) => one.file === file && message.includes(one.message.replace(/^\S+: /, ": ")));
+    const judged = (await lint(manifests, server.client)).filter((finding) => !isKnown(finding));
+    const findings = ordered([...broken, ...judged]);
     const line = (file: string, number: number) => manifests.find((one) => one.file === file)?.line(number) ?? "";
     return { findings, objects: manifests.length, line };
   } finally {

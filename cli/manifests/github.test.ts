@@ -97,3 +97,10 @@ test.each([
   const lines = out.text.split("\n").filter((line) => line.startsWith("ci.yml"));
   expect(lines).toEqual(expected.map((line) => expect.stringMatching(line)));
 });
+
+test("what is refused in a script is said once", async () => {
+  const text = "jobs: {a: {runs-on: ubuntu-latest, steps: [{run: '${{ github.sha }}'}]}}";
+  const { env, out } = fakeEnvironment(fakeFiles({ "ci.yml": text }));
+  await runCommand(["workflow", "lint", "ci.yml"], env);
+  expect(out.text.match(/cannot be the command/g)).toHaveLength(1);
+});

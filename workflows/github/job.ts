@@ -1,6 +1,6 @@
 import type { Names } from "./expressions.ts";
 import { asExpression, translateCondition, translateText } from "./expressions.ts";
-import { knownInstances, withEnv } from "./known.ts";
+import { knownInstances, withEnv, writtenOutputs } from "./known.ts";
 import {
   isMap,
   type JobSpec,
@@ -96,6 +96,7 @@ function workOf(id: string, job: Map_, place: Placed & { readonly runsOn: string
     ...envOf(job.env, namesAt(path, variables)),
   };
   const stepsAround: StepsAround = {
+    outputs: writtenOutputs(steps),
     instances: withEnv(withEnv(knownInstances(matrix), translation.env), env),
     names: (at, more, ask) => namesAt(at, [...fixed, ...more], byId, ask),
     defaults: { ...runDefaults(workflow), ...runDefaults(job) },

@@ -61,3 +61,13 @@ export function replaceSpans(
   );
   return pieces.join("") + text.slice(spans.at(-1)?.end ?? 0);
 }
+
+/** What scripts write to $GITHUB_OUTPUT in so many words, by the name of the output: `echo "manager=npm" >> $GITHUB_OUTPUT`. */
+export function writtenOutputs(steps: readonly Map_[]): ReadonlyMap<string, readonly string[]> {
+  const line = /\becho +(["']?)([\w-]+)=([\w./-][\w ./=@:-]*?)\1 *>> *"?\$\{?GITHUB_OUTPUT/g;
+  const all = Map.groupBy(
+    steps.flatMap(({ run }) => [...String(run).matchAll(line)]),
+    ([, , name = ""]) => name,
+  );
+  return new Map([...all].map(([name, found]) => [name, [...new Set(found.map(([, , , value = ""]) => value))]]));
+}

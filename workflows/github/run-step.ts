@@ -1,8 +1,7 @@
 /** A step with `run`: its shell, its directory, and the values in its script. */
 import { type Names, translateText } from "./expressions.ts";
-import type { Known } from "./known.ts";
 import type { Map_, StepSpec } from "./model.ts";
-import { withValues } from "./script-values.ts";
+import { type Written, withValues } from "./script-values.ts";
 import { prelude } from "./shell.ts";
 
 /** `defaults.run` of the job, over that of the workflow. */
@@ -36,7 +35,7 @@ export function scriptOf(
   step: Map_,
   env: Readonly<Record<string, string>>,
   names: Names,
-  { defaults, instances }: { readonly defaults: RunDefaults; readonly instances: readonly Known[] },
+  { defaults, ...written }: Written & { readonly defaults: RunDefaults },
 ): Pick<StepSpec, "shell" | "run" | "env"> {
   const { program, words, shell } = shellOf(step, defaults);
   const directory = step["working-directory"] ?? defaults["working-directory"];
@@ -45,7 +44,7 @@ export function scriptOf(
   }
   const given = Object.keys(env).length > 0 ? { env: { ...env } } : {};
   if (shell === "python" || shell === "node") {
-    const lookedUp = (written: unknown) => translateText(String(written), names, undefined, "output");
+    const lookedUp = (value: unknown) => translateText(String(value), names, undefined, "output");
     return {
       ...given,
       shell,
@@ -55,7 +54,7 @@ export function scriptOf(
   }
   const where = directory === undefined ? undefined : translateText(String(directory), names);
   if (/\bnpm (config )?get cache\b/.test(text)) names.onThisMachine(npmHidesIt, "Its cache is ~/.npm.");
-  const script = withValues(translateText(text, names), instances, names.problem);
+  const script = withValues(translateText(text, names), written, names.problem);
   const run = `${prelude(where)}${text.includes("::set-output") ? "gh_set_output; " : ""}${optionsOf(words, names)}${script}`;
   // `bash` by name lets a pipe fail with any of its commands; without a name it does not.
   return { ...given, ...(shell !== undefined && program === "bash" && { shell }), run };

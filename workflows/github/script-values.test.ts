@@ -9,10 +9,11 @@ import { checks, prelude } from "./shell.ts";
 
 function translated(run: string, job: object = {}) {
   const on = { workflow_dispatch: { inputs: { value: {} } } };
-  return translate(JSON.stringify({ on, jobs: { a: { "runs-on": "ubuntu", ...job, steps: [{ run }] } } }));
+  const find = { id: "find", run: 'echo "tool=echo a" >> $GITHUB_OUTPUT || echo tool=false >> "$GITHUB_OUTPUT"' };
+  return translate(JSON.stringify({ on, jobs: { a: { "runs-on": "ubuntu", ...job, steps: [find, { run }] } } }));
 }
 
-/** What bash prints for the one step of a job, in one of its instances. */
+/** What bash prints for the last step of a job, in one of its instances. */
 function printed(run: string, job: object, value = "", index = 0): string {
   const { spec, said } = translated(run, job);
   const compiled = compileWorkflow(spec, { path: "spec" });
@@ -22,7 +23,13 @@ function printed(run: string, job: object, value = "", index = 0): string {
   const script = step && compileScript(scriptOf(step).run, "bash", "run");
   if (!script?.ok) throw new Error(JSON.stringify(script));
   const matrix = plan?.strategy?.matrix.kind === "static" ? plan.strategy.matrix.instances[index]?.values : {};
-  const values = { inputs: { value }, matrix, strategy: { "job-index": index }, env: spec.jobs.a?.env };
+  const values = {
+    inputs: { value },
+    steps: { find: { outputs: { tool: value } } },
+    matrix,
+    strategy: { "job-index": index },
+    env: spec.jobs.a?.env,
+  };
   const given = scriptVariables(script.script, values, {});
   if (!given.ok) return given.message;
   const env = {
@@ -70,6 +77,8 @@ test.each([
   ["if ! ${{ inputs.value }}\nthen echo no; fi", "echo", expect.stringMatching(/^::error::.* neither true nor false$/)],
   ["/bin/cat <<'EOF'\n$HOME \\ `x` $${{ inputs.value }}\\\nEOF", "$(x)\nEOF", "$HOME \\ `x` $$(x)\nEOF\\"],
   ['/bin/cat <<-"A"; /bin/cat <<\\B\n\t${{ inputs.value }}$1\n\tA\n${{ inputs.value }}$2\nB', "v", "v$1\nv$2"],
+  ["${{ steps.find.outputs.tool }} b", "echo a", "a b"],
+  ["${{ steps.find.outputs.tool }} b", "echo", expect.stringMatching(/^::error::.* only writes echo a\|false$/)],
   ['echo "${{ inputs.value }}"', "$HOME", "$HOME"],
 ])("any other value stays data: %j with %j", (run, value, expected) => {
   expect(printed(run, {}, value)).toEqual(expected);
@@ -78,7 +87,8 @@ test.each([
 test.each([
   ["${{ inputs.value }} build", "a value cannot be the command"],
   ["bash <<'EOF'\n${{ inputs.value }}\nEOF", "bash would run the value as code"],
+  ["${{ steps.find.outputs.other }} build", "a value cannot be the command"],
   ["eval ${{ inputs.value }}", "eval would run the value as code"],
 ])("and is refused where it would be code: %j", (run, message) => {
-  expect(translated(run).said).toEqual([`error jobs.a.steps[0]: ${message}`]);
+  expect(translated(run).said).toEqual([`error jobs.a.steps[1]: ${message}`]);
 });

@@ -15,11 +15,16 @@ import { type Known, knownValue, replaceSpans } from "./known.ts";
 type Problem = Names["problem"];
 type Placed = Span & { readonly placement: Placement };
 
-/**
- * @param text with expressions in our words
- * @param instances of its job; where pasting gives them different scripts, each takes its own
- */
-export function withValues(text: string, instances: readonly Known[], problem: Problem): string {
+/** What the file says of the job of a script. */
+export interface Written {
+  /** Where pasting gives them different scripts, each takes its own. */
+  readonly instances: readonly Known[];
+  /** Values that its scripts write out, by the name of the output: one of these can be a command. */
+  readonly outputs: ReadonlyMap<string, readonly string[]>;
+}
+
+/** @param text with expressions in our words */
+export function withValues(text: string, { instances, outputs }: Written, problem: Problem): string {
   const said = new Set<string>();
   const once: Problem = (message, advice) => {
     if (!said.has(message)) problem(message, advice);
@@ -35,7 +40,7 @@ export function withValues(text: string, instances: readonly Known[], problem: P
     ),
   );
   const variants = [...Map.groupBy(texts.keys(), (index) => texts[index] ?? "")];
-  const scripts = variants.map(([variant]) => asData(openDocuments(variant, once), once));
+  const scripts = variants.map(([variant]) => asData(openDocuments(variant, once), outputs, once));
   if (variants.length === 1) return scripts.join("");
   const branches = variants.map(([, indexes], at) => `${indexes.join("|")}) ${scripts[at]}\n;;`);
   return `case \${{ strategy.job-index }} in ${branches.join(" ")} esac`;
@@ -87,24 +92,28 @@ function openDocuments(text: string, problem: Problem): string {
 }
 
 /** A value without quotes is as many words as it has; one in a calculation has to be a number, and one that is a condition true or false. */
-function asData(text: string, problem: Problem): string {
+function asData(text: string, outputs: Written["outputs"], problem: Problem): string {
   const placed = placedIn(text, problem);
-  const numbers: string[] = [];
+  const checks: string[] = [];
+  /** The value as a variable, after a function of job.sh has let it pass. */
+  const checked = (value: string, check: string) => {
+    const name = `gh_value${checks.length}`;
+    checks.push(`${name}="${value}"; ${check} "$${name}"; `);
+    return `\${${name}}`;
+  };
   const written = placed.map((span) => {
     const { placement, source } = span;
     const whole = text.slice(span.start, span.end);
     if (placement === places.unquoted && !secretNamedBy(source)) return `\${{ words(${source.trim()}) }}`;
     if (!("message" in placement)) return whole;
-    if (isCalculated(placement, text, span)) {
-      const name = `gh_n${numbers.length}`;
-      numbers.push(`${name}="${whole}"; gh_number "$${name}"; `);
-      return `\${${name}}`;
-    }
+    if (isCalculated(placement, text, span)) return checked(whole, "gh_number");
     if (placement === asCommand && isCondition(text, span)) return `gh_truth "${whole}"`;
+    const commands = outputs.get(/^\s*\(?steps\.[\w-]+\.outputs\.([\w-]+)(?: \|\| ''\))?\s*$/.exec(source)?.[1] ?? "");
+    if (placement === asCommand && commands !== undefined) return checked(whole, `gh_command '${commands.join("|")}'`);
     problem(placement.message, placement.advice);
     return whole;
   });
-  return numbers.join("") + replaceSpans(text, placed, written);
+  return checks.join("") + replaceSpans(text, placed, written);
 }
 
 /** In `[[ ]]` only what stands beside an operator that calculates, in double quotes or none. */

@@ -73,9 +73,10 @@ gh_set_output() {
 }
 `;
 
-/** For values that a script calculates with or takes as a condition: any other text would be code there. */
+/** For values that a script calculates with, or takes as a command or a condition: any other text would be code there. */
 export const checks = bash`
 gh_number() { [[ $1 =~ ^[[:space:]]*-?[0-9]*[[:space:]]*$ ]] || { echo "::error::the script calculates with \"$1\", which is no whole number" >&2; exit 1; }; }
+gh_command() { [[ -z $2 || ($2 != *"|"* && "|$1|" == *"|$2|"*) ]] || { echo "::error::\"$2\" would be the command, and the workflow only writes $1" >&2; exit 1; }; }
 gh_truth() { case $1 in true | false) "$1";; *) echo "::error::the script takes \"$1\" as a condition, which is neither true nor false" >&2; exit 1;; esac; }
 `;
 

@@ -2,22 +2,21 @@ import { builtInOf, ignoredInputs, type Scripted } from "./actions.ts";
 import { asOneStep } from "./composite.ts";
 import { asExpression, type Names, type Place, translateCondition, translateText } from "./expressions.ts";
 import { isJavascript, javascriptCommand } from "./javascript.ts";
-import { type Known, withEnv } from "./known.ts";
+import { withEnv, writtenOutputs } from "./known.ts";
 import { isMap, type Map_, membersOf, minutes, type StepSpec } from "./model.ts";
 import { Questions } from "./questions.ts";
 import { type RunDefaults, scriptOf, shellOf } from "./run-step.ts";
+import type { Written } from "./script-values.ts";
 import { prelude } from "./shell.ts";
 import { fitted, nameSteps } from "./step-names.ts";
 import { stagedAt } from "./uploads.ts";
 import { isVariable } from "./variables.ts";
 
 /** What the steps of a job stand in. */
-export interface StepsAround {
+export interface StepsAround extends Written {
   /** @param path of the step; @param variables of the step itself */
   names(path: string, variables: readonly string[], ask?: Names["ask"]): Names;
   readonly defaults: RunDefaults;
-  /** Of the job, with the variables around the steps. */
-  readonly instances: readonly Known[];
   /** Notes something that has no effect here. */
   warn(path: string, message: string): void;
   /** The definition of a composite action that is at hand. */
@@ -129,6 +128,7 @@ function translateAction(step: Map_, head: Head, around: StepsAround): ReturnTyp
   const own: StepsAround = {
     ...around,
     defaults: {},
+    outputs: writtenOutputs(inner),
     names: (_, variables, ask) => {
       const outer = around.names(path, variables, ask);
       return {
