@@ -31,6 +31,8 @@ cp first.mjs first.mts
 npm exec -- node first.mjs | tee printed
 grep -qx 'the answer is 42' printed
 npx krt list
+npx krt run --name hello -- echo there </dev/null
+test "$(npx krt logs hello)" = there
 # The page of the console is a part of the package.
 exec 3< <(exec node_modules/.bin/krt console --no-browser)
 console=$!
