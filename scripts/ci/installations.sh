@@ -3,7 +3,7 @@
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 place=$(mktemp -d)
-trap 'rm -rf "$place"' EXIT
+trap "rm -rf '$place'" EXIT
 # Not the Node of the checkout: the one that a user's shell finds.
 PATH=${PATH//"$root/node_modules/.bin:"/}
 export KUBECONFIG=
@@ -14,7 +14,7 @@ examples=$place/clone/examples/data-sharing
 # works KRT...: the main job, a cluster that stays, completion and logs.
 works() (
   state=$place/state
-  trap '"$@" local down --state-dir "$state" >/dev/null; rm -rf "$state"' EXIT
+  trap "${*@Q} local down --state-dir '$state' >/dev/null; rm -rf '$state'" EXIT
   "$@" local run "$examples/runtime.yaml" "$examples/workflow.yaml" >/dev/null
   KUBECONFIG=$("$@" local up --detach --runtimes bash --state-dir "$state")
   "$@" run --name hello -- echo there >/dev/null </dev/null

@@ -36,5 +36,7 @@ function isNarrower(keyword: string, then: Schema, now: Schema): boolean {
   if (keyword === "enum") return then.enum?.some((value) => !now.enum?.includes(value)) ?? true;
   if (keyword.startsWith("max")) return !(Number(now[keyword]) >= Number(then[keyword]));
   if (keyword.startsWith("min")) return !(Number(now[keyword]) <= Number(then[keyword]));
+  // A further alternative only takes more.
+  if (keyword === "pattern" && String(now.pattern).startsWith(`${then.pattern}|`)) return false;
   return ["type", "pattern", "format"].includes(keyword) && !isDeepStrictEqual(then[keyword], now[keyword]);
 }

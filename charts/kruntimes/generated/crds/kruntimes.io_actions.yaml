@@ -186,7 +186,7 @@ spec:
                             from:
                               description: "`jobs.JOB.artifacts.NAME` of a job in `needs`, or `jobs.JOB.artifacts` for all that it has."
                               type: string
-                              pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts(\..+)?$
+                              pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$
                               maxLength: 512
                             pattern:
                               description: "With `jobs.JOB.artifacts`: only those whose name fits. `*` is any text, `?` one character."
