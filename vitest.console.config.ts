@@ -5,6 +5,7 @@ export default defineConfig({
   test: {
     name: "console",
     include: ["test/console/**/*.test.ts"],
+    globalSetup: ["test/setup/programs.ts"],
     testTimeout: 120_000,
     hookTimeout: 120_000,
   },

@@ -5,7 +5,7 @@ export default defineConfig({
   test: {
     name: "kubectl",
     include: ["test/kubectl/**/*.test.ts"],
-    globalSetup: ["test/kubectl/support/setup.ts"],
+    globalSetup: ["test/kubectl/support/setup.ts", "test/setup/programs.ts"],
     testTimeout: 60_000,
     hookTimeout: 60_000,
   },

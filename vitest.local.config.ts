@@ -5,7 +5,9 @@ export default defineConfig({
   test: {
     name: "local",
     include: ["test/local/**/*.test.ts"],
-    maxWorkers: 2,
+    globalSetup: ["test/setup/programs.ts"],
+    // Much of their time they wait for a process.
+    maxWorkers: 3,
     testTimeout: 420_000,
     hookTimeout: 60_000,
   },

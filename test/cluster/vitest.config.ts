@@ -33,7 +33,7 @@ export default defineConfig({
           ...common,
           name: "cluster",
           include: ["test/cluster/*.test.ts"],
-          maxWorkers: 3,
+          maxWorkers: 4,
           sequence: { groupOrder: 2 },
         },
       },

@@ -1,4 +1,4 @@
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { Client } from "@modelcontextprotocol/sdk/client/index.js";
 import { StdioClientTransport } from "@modelcontextprotocol/sdk/client/stdio.js";
 import { StreamableHTTPClientTransport } from "@modelcontextprotocol/sdk/client/streamableHttp.js";
@@ -10,6 +10,7 @@ import { openSession } from "#client/sessions/open.ts";
 import { createClient } from "#kube/client.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
+import { programOf } from "./support/entry.ts";
 
 let cluster: TestCluster;
 
@@ -36,9 +37,7 @@ async function allClosed(): Promise<void> {
 test("a client that starts krt mcp has a sandbox until it leaves", async () => {
   const client = new Client({ name: "test", version: "1" });
   const env = { ...process.env, KUBECONFIG: join(cluster.directory, "kubeconfig") } as Record<string, string>;
-  await client.connect(
-    new StdioClientTransport({ command: process.execPath, args: [resolve("bin/krt.mjs"), "mcp"], env }),
-  );
+  await client.connect(new StdioClientTransport({ command: process.execPath, args: [programOf("krt"), "mcp"], env }));
   const { tools } = await client.listTools();
   expect(tools.map(({ name }) => name)).toEqual(["run_command", "write_file", "read_file", "list_files"]);
   const call = (name: string, args: Record<string, unknown>) => textOf(client.callTool({ name, arguments: args }));

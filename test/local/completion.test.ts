@@ -1,11 +1,12 @@
 import { execFile, execFileSync } from "node:child_process";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { delimiter, join, resolve } from "node:path";
+import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs, workflows } from "#api/resources.ts";
 import { systemConnect } from "#cli/system/connect.ts";
 import { bashRun, namespace } from "../integration/support/cluster.ts";
+import { programOf } from "../integration/support/entry.ts";
 import { krtHere } from "../integration/support/krt-in-process.ts";
 
 const run = promisify(execFile);
@@ -16,7 +17,7 @@ beforeAll(async () => {
   directory = await mkdtemp("/tmp/kc-");
   const up = await krtHere("", ["local", "up", "--detach", "--runtimes", "bash", "--state-dir", directory]);
   expect(up.code, up.err).toBe(0);
-  const program = `#!/bin/sh\nexec ${process.execPath} ${resolve("bin/krt.mjs")} "$@"\n`;
+  const program = `#!/bin/sh\nexec ${process.execPath} ${programOf("krt")} "$@"\n`;
   await writeFile(join(directory, "krt"), program, { mode: 0o755 });
   const path = [directory, process.env.PATH].join(delimiter);
   env = { ...process.env, PATH: path, KUBECONFIG: join(directory, "kubeconfig"), HOME: directory, TERM: "dumb" };

@@ -1,5 +1,5 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -14,6 +14,7 @@ import { systemClock, systemRandom } from "#kube/system.ts";
 import { watchObject } from "#kube/watch-object.ts";
 import { runningCluster } from "#local/state/endpoint.ts";
 import { bashRun, namespace, workflowRun } from "../integration/support/cluster.ts";
+import { programOf } from "../integration/support/entry.ts";
 import { krtHere } from "../integration/support/krt-in-process.ts";
 
 const kills = 20;
@@ -53,7 +54,7 @@ function work(n: number) {
 }
 
 test("killed with SIGKILL at random moments and started again: everything ends well or with a stated reason, and no attempt number starts twice", async () => {
-  const machine = systemMachine(resolve("bin/krt.mjs"));
+  const machine = systemMachine(programOf("krt"));
   const moments: number[] = [];
   for (let n = 0; n < kills; n++) {
     const { client, close } = await up();

@@ -1,4 +1,3 @@
-import { resolve } from "node:path";
 import type { Environment } from "#cli/environment.ts";
 import { runCommand } from "#cli/main.ts";
 import { systemConnect } from "#cli/system/connect.ts";
@@ -9,7 +8,7 @@ import { systemStateDirectories } from "#cli/system/state-directories.ts";
 import { fakeEnvironment, fakeFiles } from "#cli/testing/fake-environment.ts";
 import { systemDownloadFiles } from "#client/artifacts/download-files.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
-import { componentEntry } from "./entry.ts";
+import { componentEntry, programOf } from "./entry.ts";
 
 /** How a command ended, and what it wrote. */
 export interface Ended {
@@ -35,7 +34,7 @@ export async function krtHere(
     clock: systemClock,
     random: systemRandom,
     downloads: systemDownloadFiles,
-    machine: systemMachine(resolve("bin/krt.mjs")),
+    machine: systemMachine(programOf("krt")),
     stateDirectories: systemStateDirectories,
     openLogFile: async (path, verbose) => openLogFile(path, verbose),
     entry: componentEntry(),

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { programOf } from "./entry.ts";
 
 export const root = resolve(import.meta.dirname, "../../..");
 
@@ -34,7 +35,7 @@ export class Krt {
     const begun = performance.now();
     this.temporary = temporary;
     const env = { ...process.env, ...own, TMPDIR: temporary, NO_COLOR: "1", LC_ALL: "C" };
-    this.child = spawn(process.execPath, [join(root, "bin/krt.mjs"), ...args], { cwd, env });
+    this.child = spawn(process.execPath, [programOf("krt"), ...args], { cwd, env });
     this.child.stdin?.end(input);
     this.child.stdout?.setEncoding("utf8").on("data", (text: string) => {
       this.#out += text;
