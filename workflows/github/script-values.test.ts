@@ -88,6 +88,7 @@ test.each([
   ["${{ inputs.value }} build", "a value cannot be the command"],
   ["bash <<'EOF'\n${{ inputs.value }}\nEOF", "bash would run the value as code"],
   ["${{ steps.find.outputs.other }} build", "a value cannot be the command"],
+  ["'${{ github.workspace }}/make'", "a value cannot be the command"],
   ["eval ${{ inputs.value }}", "eval would run the value as code"],
 ])("and is refused where it would be code: %j", (run, message) => {
   expect(translated(run).said).toEqual([`error jobs.a.steps[1]: ${message}`]);

@@ -13,7 +13,7 @@ import { hasMarker, type Names, withVariables } from "./expressions.ts";
 import { type Known, knownValue, replaceSpans } from "./known.ts";
 
 type Problem = Names["problem"];
-type Placed = Span & { readonly placement: Placement };
+type Placed = Span & { readonly placement: Placement; readonly mayBeCommand: boolean };
 
 /** What the file says of the job of a script. */
 export interface Written {
@@ -51,7 +51,11 @@ function placedIn(text: string, problem: Problem): readonly Placed[] {
   if (!split.ok || split.spans.length === 0) return [];
   const placements = placeInShell(text, split.spans, "bash");
   if (!(placements instanceof LostTrack))
-    return split.spans.map((span, index) => ({ ...span, placement: placements[index] as Placement }));
+    return split.spans.map((span, index) => {
+      const placement = placements[index] as Placement;
+      // In single quotes a variable would stay its name.
+      return { ...span, placement, mayBeCommand: placement === asCommand && text[span.start - 1] !== "'" };
+    });
   problem(placements.message, placements.advice);
   return [];
 }
@@ -65,10 +69,10 @@ const special = new Map<Placement, RegExp>([
 ]);
 
 /** Whether the file says the value for each instance, and as data it would do something else than on GitHub. */
-function isPasted({ source, placement }: Placed, instances: readonly Known[]): boolean {
+function isPasted({ source, placement, mayBeCommand }: Placed, instances: readonly Known[]): boolean {
   const values = instances.map((known) => knownValue(source, known));
   if (values.some((value) => value === undefined || value.includes("${{"))) return false;
-  if (values.some((value) => hasMarker(value ?? ""))) return placement === asCommand;
+  if (values.some((value) => hasMarker(value ?? ""))) return mayBeCommand;
   return values.some((value) => special.get(placement)?.test(value ?? "") ?? true);
 }
 
@@ -107,9 +111,9 @@ function asData(text: string, outputs: Written["outputs"], problem: Problem): st
     if (placement === places.unquoted && !secretNamedBy(source)) return `\${{ words(${source.trim()}) }}`;
     if (!("message" in placement)) return whole;
     if (isCalculated(placement, text, span)) return checked(whole, "gh_number");
-    if (placement === asCommand && isCondition(text, span)) return `gh_truth "${whole}"`;
+    if (span.mayBeCommand && isCondition(text, span)) return `gh_truth "${whole}"`;
     const commands = outputs.get(/^\s*\(?steps\.[\w-]+\.outputs\.([\w-]+)(?: \|\| ''\))?\s*$/.exec(source)?.[1] ?? "");
-    if (placement === asCommand && commands !== undefined) return checked(whole, `gh_command '${commands.join("|")}'`);
+    if (span.mayBeCommand && commands !== undefined) return checked(whole, `gh_command '${commands.join("|")}'`);
     problem(placement.message, placement.advice);
     return whole;
   });
