@@ -41,6 +41,7 @@ test.each([
   ["outputs that are printed count", "printed", "50% 60%"],
   ["a variable with the workspace is a path for conditions and for Python, too", "placed", "True"],
   ["no line of a value ends it", "whole", "true"],
+  ["a value without quotes that begins with ~/ is in HOME", "tilde", "c ~/kept"],
   ["inputs of the event are texts", "event", "true true"],
   ["hashFiles hashes the hashes of what is not excluded", "hash", hash("sha256", hash("sha256", "a\n", "buffer"))],
   ["hashFiles of nothing is empty, and of a directory that of its files", "hashes", "true true"],

@@ -33,12 +33,12 @@ gh_node() {
 }
 `;
 
-/** Fills in what only this machine knows, in variables that came with the step. */
+/** Fills in what only this machine knows, in variables that came with the step; `~/` at the start of a word is among that. */
 const markers = bash`
 for gh_name in $(compgen -e); do
   gh_value=\${!gh_name} gh_words=""
   case $gh_value in text$'\037'* | glob$'\037'*) gh_words=1;; esac
-  case $gh_value in *@krt-var:*@* | *@krt-hash:*@*) ;; *) continue;; esac
+  case $gh_value in *@krt-var:*@* | *@krt-hash:*@* | *$'\037'"~/"*) ;; *) continue;; esac
   for gh_found in "\${gh_markers[@]}"; do while [[ $gh_value == *"$gh_found"* && $gh_found =~ @krt-(var|hash):([^@]*)@ ]]; do
     gh_key=\${BASH_REMATCH[2]}
     if [ "\${BASH_REMATCH[1]}" = var ]; then gh_new=\${!gh_key-}; else gh_new=$(gh_hash "$gh_key"); fi
@@ -50,6 +50,7 @@ for gh_name in $(compgen -e); do
     [ -z "$gh_words" ] || { read -r -d "" -a gh_list <<< "$gh_new" || true; printf -v gh_new "%s\037" "\${gh_list[@]}"; gh_new=\${gh_new%$'\037'}; }
     gh_value=\${gh_value%%"$gh_found"*}\${gh_new//@krt-/@}\${gh_value#*"$gh_found"}
   done; done
+  [ -z "$gh_words" ] || gh_value=\${gh_value//$'\037'"~/"/$'\037'"$HOME/"}
   export "$gh_name=$gh_value"
   [ -n "$gh_words" ] || continue
   declare -n gh_array=\${gh_name}_W; IFS=$'\037'; set -f; gh_array=(\${gh_value#*$'\037'}); set +f; unset IFS; unset -n gh_array

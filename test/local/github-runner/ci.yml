@@ -24,6 +24,8 @@ jobs:
       - run: printf 'LINES_OF<<X\na\nEND OF VALUE\nb<<END OF VALUE\nX\n' >> $GITHUB_ENV
       - run: echo "whole= ${{ contains(env.LINES_OF, 'b') }}"
       - { id: older, uses: ./old }
+      - { id: home, run: 'echo "dir=~/kept" >> $GITHUB_OUTPUT' }
+      - run: echo tilde= $(ls ${{ steps.home.outputs.dir }}) "${{ steps.home.outputs.dir }}"
       - run: echo "printed= ${{ steps.old.outputs.a }} ${{ steps.older.outputs.a }}"
       - if: startsWith(env.OUT, '/')
         shell: python
