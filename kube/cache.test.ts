@@ -241,6 +241,24 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
     },
     want: "5",
   },
+  "nor does the first of several writes, when the watch falls silent behind it": {
+    run: ({ cache, clock }) => {
+      cache.noteWrite(thing("a", "3"));
+      cache.noteWrite(thing("a", "5"), "3");
+      cache.upsert(thing("a", "3"));
+      clock.advance(60_000);
+    },
+    want: "5",
+  },
+  "what was created soon after a list and then changed is there for certain, also while the watch says nothing": {
+    run: ({ cache, clock, relist }) => {
+      relist();
+      cache.noteWrite(thing("a", "3"));
+      cache.noteWrite(thing("a", "5"), "3");
+      clock.advance(60_000);
+    },
+    want: "5",
+  },
   "a write that replaced another version than the visible one may be old news: what was visible wins after ten seconds":
     {
       run: ({ cache, clock, relist }) => {

@@ -9,12 +9,16 @@ interface Pending<T> {
   readonly awaited: Set<string>;
   /** The version that was visible before; older than all of them. */
   readonly replaced: string | undefined;
+  /** The versions that our writes had as their preconditions: older than those writes for certain. */
+  readonly bases: Set<string>;
   position: WritePosition;
   /** Whether the watch is certain to show them: no list can have jumped over them. */
   comes: boolean;
   /** What the watch showed meanwhile, of unknown age; `object` undefined = absent. */
-  held?: { object: T | undefined };
-  cancel?: Cancel;
+  held?: { object: T | undefined } | undefined;
+  /** A list did not have it, perhaps after writes whose answers are still to come. */
+  isUnlisted?: true;
+  cancel?: Cancel | undefined;
 }
 
 /**
@@ -41,7 +45,7 @@ const PASSED_LIMIT = 4096;
  * - A list that was completed while our write was under way may have jumped over it, so what was visible before may be
  *   newer; it is held back like an event of unknown age.
  * - If our write replaced the very version that is visible, that one is older for certain: it does not come back, however
- *   late the watch is.
+ *   late the watch is. Nor does what the watch has shown before it.
  * - Whatever was held back by mistake wins after ten seconds, so a wrong guess never lasts.
  */
 export class WriteLedger<T extends KubeObject> {
@@ -71,12 +75,20 @@ export class WriteLedger<T extends KubeObject> {
     if (written === undefined) return true;
     const old = current?.metadata.resourceVersion;
     const before = this.#pending.get(key);
-    const pending: Pending<T> = before ?? { awaited: new Set(), replaced: old, position: 0, comes: true };
+    const pending: Pending<T> = before ?? {
+      awaited: new Set(),
+      replaced: old,
+      bases: new Set(),
+      position: 0,
+      comes: true,
+    };
     if (written === old || written === pending.replaced || this.#passed.has(`${key} ${written}`)) return false;
     pending.awaited.add(written);
     pending.position = ++this.#position;
     this.#pending.set(key, pending);
+    if (basis !== undefined) pending.bases.add(basis);
     if (old === undefined || old !== basis) pending.comes = false;
+    else if (!pending.isUnlisted) this.#drop(pending);
     const listedLately = this.#clock.monotonic() < this.#listed + LONGEST_CALL_MS;
     if (before === undefined && listedLately && !pending.comes) this.#hold(key, pending, current);
     // A write that was answered after our deletion came before it.
@@ -102,7 +114,8 @@ export class WriteLedger<T extends KubeObject> {
       this.#settle(key);
       return !isPast;
     }
-    if (version !== pending.replaced && !isPast) this.#hold(key, pending, next);
+    if (pending.bases.has(version)) this.#drop(pending);
+    else if (version !== pending.replaced && !isPast) this.#hold(key, pending, next);
     return false;
   }
 
@@ -137,6 +150,7 @@ export class WriteLedger<T extends KubeObject> {
     if (pending !== undefined && pending.position > since) {
       // From before the object was created, or from after its end: then nothing more of it comes.
       pending.comes = false;
+      pending.isUnlisted = true;
       this.#hold(key, pending, undefined);
       return false;
     }
@@ -168,6 +182,13 @@ export class WriteLedger<T extends KubeObject> {
   #settle(key: string): void {
     this.#pending.get(key)?.cancel?.();
     this.#pending.delete(key);
+  }
+
+  /** What was held back has turned out to be older than a write of ours. */
+  #drop(pending: Pending<T>): void {
+    pending.cancel?.();
+    pending.cancel = undefined;
+    pending.held = undefined;
   }
 
   #hold(key: string, pending: Pending<T>, object: T | undefined): void {

@@ -21,6 +21,8 @@ test.each(Object.entries(seeds))("%s", async (_, seed) => {
 test.each([
   ["a Run comes while the program of a deleted one is still being ended", 11531],
   ["a Runtime is deleted between the order of a step and the creation of its Run", 13257],
+  ["the watch falls silent behind the creation of a run that has the turn in its group", 57080],
+  ["a run is superseded in the pass in which its time is over", 59604],
 ])("in a short world, %s", async (_, seed) => {
   expect((await simulate({ seed, seconds: 50 })).violations).toEqual([]);
 });

@@ -138,7 +138,9 @@ function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | und
   // A run that is a job of another one ends with that, one in a concurrency group for a later one.
   const isSuperseded =
     status.concurrency?.some(({ job, phase }) => job === undefined && phase === "Cancelling") ||
-    (hasEnded(status.phase) && /took its place/.test(status.message ?? ""));
+    // One that has ended in the same write has no place any more, and may say that its time was over.
+    (hasEnded(status.phase) &&
+      [status, ...Object.values(status.jobs ?? {})].some(({ message }) => /took its place/.test(message ?? "")));
   const mayEndByItself = metadata.ownerReferences !== undefined || isSuperseded;
   if (
     shutdown !== undefined &&
