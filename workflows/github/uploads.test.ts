@@ -8,6 +8,8 @@ const jobs = {
   stamp: { steps: [upload("v-${{ steps.v.outputs.n }}")] },
   take: { needs: ["docs"] },
   late: { needs: ["docs", "stamp"] },
+  zip: { steps: [upload("v-${{ steps.v.outputs.n }}.zip")] },
+  unzip: { needs: "zip" },
   call: { uses: "./other.yml" },
   after: { needs: ["call", "build"] },
 };
@@ -26,6 +28,8 @@ test.each<[string, Record<string, string>, string[], string[]]>([
   ["late", { name: "v-1" }, ["stamp v-1"], []],
   ["late", { name: "v-${{ steps.v.outputs.n }}" }, ["stamp v-*"], []],
   ["late", { pattern: "v-*" }, ["stamp v-*"], []],
+  ["unzip", { name: "v-1.tar" }, [], [`${none} v-1.tar`]],
+  ["unzip", { pattern: "v*" }, ["zip v*"], []],
   ["after", { name: "dist-a" }, ["build dist-a"], []],
   ["after", { name: "other" }, [], [called]],
   ["after", {}, ["build *"], [`warning: ${called}`]],

@@ -105,3 +105,11 @@ test("the ports of a service are in the context of its job", () => {
   const values = Object.values(spec.jobs.a?.steps?.[1]?.env ?? {}).map((text) => knownText(String(text), { env: {} }));
   expect(values).toEqual(["46379", "80"]);
 });
+
+test("a part of github that has members is an object of the inputs that hold them", () => {
+  const github = { sha: "abc", "event.ref": "main", "event.repository.name": "a" };
+  const { spec } = translate(`{run-name: "\${{ toJSON(github.event) }}", jobs: {}}`, { github });
+  const inputs = Object.fromEntries(Object.entries(spec.inputs ?? {}).map(([name, input]) => [name, input.default]));
+  const text = knownText(spec["run-name"] ?? "", { env: {}, ...{ inputs } });
+  expect(JSON.parse(text ?? "")).toEqual({ ref: "main", repository: { name: "a" } });
+});
