@@ -68,7 +68,8 @@ export const StepSpec = Type.Object(
           from: Type.String({
             description: "`jobs.JOB.artifacts.NAME` of a job in `needs`, or `jobs.JOB.artifacts` for all that it has.",
             maxLength: 512,
-            pattern: "^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts\\..+$|^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts$",
+            pattern:
+              "^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts\\..+$|^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts$",
           }),
           pattern: Type.Optional(
             Type.String({
