@@ -1,6 +1,7 @@
 import { data, wellKnownFunctions } from "@actions/expressions";
 import type { FunctionDefinition } from "@actions/expressions/funcs/info";
 import { toData } from "./data.ts";
+import { searches } from "./equal.ts";
 import { limits } from "./limits.ts";
 
 /** The functions that expressions may call, as people write them. Names are compared without case. */
@@ -71,7 +72,10 @@ function bounded(name: string): FunctionDefinition {
     if (estimate(name, args) > limits.valueLength) {
       throw new Error(`the result of ${known.get(name)} would be longer than ${limits.valueLength} characters`);
     }
-    return name === "fromjson" ? fromJSON(args[0]) : original.call(...args);
+    const [first, second] = args;
+    const found = first && second && searches.get(name)?.(first, second);
+    if (found !== undefined) return new data.BooleanData(found);
+    return name === "fromjson" ? fromJSON(first) : original.call(...args);
   };
   return { ...original, call };
 }
