@@ -2,7 +2,7 @@
  * Directories held open, so that names are looked up below the directory that was checked and not below whatever stands at
  * its path by then. Node has no openat(2); on Linux `/proc/self/fd/N/name` is the same thing. Adapter: touches the system.
  */
-import { constants, readFileSync } from "node:fs";
+import { closeSync, constants, openSync, readSync } from "node:fs";
 import { lstat, realpath } from "node:fs/promises";
 import { mapErrors, toFilesError } from "#files/errno.ts";
 import { FilesError } from "#files/port.ts";
@@ -66,10 +66,20 @@ export function openInode(disk: Disk, at: string | Buffer): Promise<Handle> {
  */
 export async function mountOf(handle: Handle): Promise<string> {
   // Made up by the kernel in memory: a trip to the thread pool would take ten times as long as the answer.
-  const mount = linux
-    ? /^mnt_id:\s*(\d+)$/m.exec(readFileSync(`/proc/self/fdinfo/${handle.fd}`, "latin1"))?.[1]
-    : undefined;
+  const mount = linux ? /^mnt_id:\s*(\d+)$/m.exec(beginningOf(`/proc/self/fdinfo/${handle.fd}`))?.[1] : undefined;
   return mount ?? `device ${(await handle.stat()).dev}`;
+}
+
+/** Room for the first three lines, which are position, flags and mount (proc_pid_fdinfo(5)). */
+const beginning = Buffer.alloc(256);
+
+function beginningOf(path: string): string {
+  const fd = openSync(path, O_RDONLY);
+  try {
+    return beginning.toString("latin1", 0, readSync(fd, beginning, 0, beginning.length, 0));
+  } finally {
+    closeSync(fd);
+  }
 }
 
 /** Path by which an open directory can be listed, and names below it looked up. */

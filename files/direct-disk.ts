@@ -16,6 +16,8 @@ export const diskOf = async (directory: string): Promise<Disk> =>
   localTypes.has((await statfs(directory)).type) ? directDisk : pooledDisk;
 
 const smallBytes = 16 * 1024;
+/** The size of a directory grows with its entries, by two bytes each at least (Btrfs). An empty one has a block on ext4. */
+const smallDirectoryBytes = 4096;
 /** After so many calls everything else gets its turn: a large tree must not hold up claims and probes. */
 const callsInARow = 256;
 let calls = 0;
@@ -96,6 +98,11 @@ export const directDisk: Disk = {
   unlink: (path, sizeBytes) =>
     sizeBytes > smallBytes ? pooledDisk.unlink(path, sizeBytes) : direct(() => fs.unlinkSync(path)),
   async *names(path) {
+    // An open directory of Node costs three times as much as this, which has no bound of its own.
+    if (fs.statSync(path).size <= smallDirectoryBytes) {
+      yield* await direct(() => fs.readdirSync(path, "latin1"));
+      return;
+    }
     const directory = fs.opendirSync(path, { encoding: "latin1" });
     try {
       for (;;) {

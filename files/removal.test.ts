@@ -3,8 +3,11 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { directDisk } from "#files/direct-disk.ts";
+import { type Disk, pooledDisk } from "#files/disk.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { canMount, mountBind, mountTmpfs, unmount } from "#test/support/mounts.ts";
 
@@ -20,7 +23,9 @@ afterEach(() => {
   rmSync(root, { recursive: true, force: true });
 });
 
-const remove = async () => (await openSystemFiles(root)).remove(`${root}/tree`);
+const remove = async (disk = pooledDisk) => (await openSystemFiles(root, disk)).remove(`${root}/tree`);
+
+const disks = Object.entries({ pooled: pooledDisk, direct: directDisk });
 
 function expectOnlyTheOther(): void {
   expect(readdirSync(root)).toEqual(["beside"]);
@@ -29,20 +34,40 @@ function expectOnlyTheOther(): void {
 
 const deep = (name: string) => `${name}/${Array.from({ length: 70 }, () => "d").join("/")}`;
 
-test("names that a removal might use for itself are in nobody's way", async () => {
+test.each(disks)("%s: names that a removal might use for itself are in nobody's way", async (_, disk) => {
   for (let n = 0; n < 12; n++) {
     mkdirSync(join(root, "tree", deep(`t${n}`)), { recursive: true });
     mkdirSync(join(root, `tree/.deep-${n}/full`), { recursive: true });
   }
-  await remove();
+  await remove(disk);
   expectOnlyTheOther();
 });
 
-test("a very large directory and very many of them are removed", async () => {
+test.each(disks)("%s: a very large directory and very many of them are removed", async (_, disk) => {
   for (let n = 0; n < 500; n++) mkdirSync(join(root, `tree/many/${n}`), { recursive: true });
   for (let n = 0; n < 10_000; n++) writeFileSync(join(root, `tree/file-${n}`), "");
-  await remove();
+  await remove(disk);
   expectOnlyTheOther();
+});
+
+test("when one entry cannot be removed, those beside it are over before their directory is closed", async () => {
+  mkdirSync(join(root, "tree"));
+  for (const name of ["refused", "slow"]) writeFileSync(join(root, "tree", name), "");
+  const refused = Promise.withResolvers<void>();
+  const disk: Disk = {
+    ...directDisk,
+    async unlink(path, size) {
+      if (String(path).endsWith("refused")) {
+        refused.resolve();
+        throw Object.assign(new Error("refused"), { code: "EPERM" });
+      }
+      await refused.promise;
+      await setImmediate();
+      await directDisk.unlink(path, size);
+    },
+  };
+  await expect(remove(disk)).rejects.toMatchObject({ code: "Denied" });
+  expect(readdirSync(join(root, "tree"))).toEqual(["refused"]);
 });
 
 /** Removes the tree in a process that no right of root helps over modes, as the agent is one. */

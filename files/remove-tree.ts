@@ -12,6 +12,8 @@ import type { Disk, Handle } from "./disk.ts";
 const maxOpenLevels = 64;
 /** A process that still writes can put new entries in while we remove; after this many rounds that is an error. */
 const maxRounds = 5;
+/** Entries of a directory at a time: their trips to the thread pool overlap, and leave it some of its four threads. */
+const together = 3;
 const slash = Buffer.from("/");
 
 /**
@@ -24,7 +26,7 @@ export async function removeTree(disk: Disk, prefix: string | Buffer, name: stri
   // The prefix may be a link of the kernel's to an open directory: its entry "." is the directory itself.
   const above = await openInode(disk, join(prefix, "."));
   try {
-    await removeAt(join(prefix, name), { disk, mount: await mountOf(above) }, 0);
+    await removeFull(join(prefix, name), { disk, mount: await mountOf(above) }, 0);
   } finally {
     await above.close();
   }
@@ -54,11 +56,12 @@ interface Tree {
   readonly top?: { readonly path: Buffer; moved: number };
 }
 
-async function removeAt(at: Buffer, tree: Tree, depth: number): Promise<void> {
+/** Removes a directory that {@link removeLeaf} has left. */
+async function removeFull(at: Buffer, tree: Tree, depth: number): Promise<void> {
   const { top, disk } = tree;
   for (let round = 1; ; round++) {
     try {
-      if (await removeLeaf(disk, at)) return;
+      if (round > 1 && (await removeLeaf(disk, at))) return;
       if (top !== undefined && depth >= maxOpenLevels) {
         // The name starts with a character that the listing may show again: the top is listed until it is empty.
         return await disk.rename(at, join(top.path, `.deep-${top.moved++}`));
@@ -85,11 +88,22 @@ async function removeEntries(directory: Buffer, tree: Tree, depth: number): Prom
   // A listing may miss what is moved in while it is read, so the top is listed again until nothing was moved.
   for (let movedBefore = -1; movedBefore !== top.moved; ) {
     movedBefore = top.moved;
+    const some: Buffer[] = [];
     for await (const name of tree.disk.names(directory)) {
-      await removeAt(join(directory, Buffer.from(name, "latin1")), { ...tree, top }, depth + 1);
+      some.push(join(directory, Buffer.from(name, "latin1")));
+      if (some.length === together) await removeAll(some.splice(0), { ...tree, top }, depth + 1);
     }
+    await removeAll(some, { ...tree, top }, depth + 1);
     if (tree.top !== undefined) return;
   }
+}
+
+/** Directories with entries are entered one after the other: each holds descriptors. */
+async function removeAll(entries: readonly Buffer[], tree: Tree, depth: number): Promise<void> {
+  const removing = entries.map(async (at) => ((await removeLeaf(tree.disk, at)) ? [] : [at]));
+  // The names lead through a descriptor, whose number is somebody else's once a failure has closed it.
+  await Promise.allSettled(removing);
+  for (const at of (await Promise.all(removing)).flat()) await removeFull(at, tree, depth);
 }
 
 /** Opens a directory, and first makes it usable when its mode keeps its owner out (caches are often read-only). */
