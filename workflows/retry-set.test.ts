@@ -3,6 +3,7 @@ import { parse } from "yaml";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { compileWorkflow } from "./compile-workflow.ts";
+import { parseNodeFieldSelector } from "./node-field-selector.ts";
 import type { Templates } from "./plan.ts";
 import { missingArtifact, retrySet } from "./retry-set.ts";
 
@@ -63,6 +64,21 @@ test("a job that its if has skipped stays skipped; one whose needs failed has it
   };
   const chosen = retrySet(plan(text), jobs, { restartSuccessful: false });
   expect(chosen.ok && [...chosen.set.keys()]).toEqual(["a", "b"]);
+});
+
+test.each([
+  ["job=bad", false, ["bad"]],
+  ["job=good", false, []],
+  ["job=good", true, ["good"]],
+  ["step=s", false, ["bad", "other"]],
+  ["step=s", true, ["bad", "good", "other"]],
+])("the selector %s, with restartSuccessful %s, means %j", (text, restartSuccessful, meant) => {
+  const parsed = parseNodeFieldSelector(text);
+  if (!parsed.ok) throw new Error(parsed.message);
+  const three = plan(`{jobs: {bad: ${job("")}, good: ${job("")}, other: ${job("")}}}`);
+  const jobs = { bad: failed, good: succeeded, other: failed };
+  const chosen = retrySet(three, jobs, { selector: parsed.selector, restartSuccessful });
+  expect(chosen.ok && [...chosen.set.keys()]).toEqual(meant);
 });
 
 test.each(Object.entries(used))("a job that uses the input in %s runs again", (_, fields) => {

@@ -1,3 +1,4 @@
+import { getEventListeners } from "node:events";
 import { PassThrough } from "node:stream";
 import { beforeEach, expect, test } from "vitest";
 import { sleep } from "#kube/ports.ts";
@@ -222,4 +223,18 @@ test("a command that is aborted before it could be sent never begins", async () 
   leaving.abort(new Error("enough"));
   expect(await after(10_000, result)).toBe("enough");
   expect([stage.started, line.running]).toEqual([[], []]);
+});
+
+test("a signal that serves many commands keeps nothing of those that are over", async () => {
+  const { signal } = new AbortController();
+  const box = sandbox();
+  const ends = [5, 1e9].map((durationMs) => box.exec(shell({ durationMs }), { signal, timeoutMs: 50 }));
+  await after(1000, Promise.allSettled(ends));
+  expect(getEventListeners(signal, "abort")).toEqual([]);
+});
+
+test("the result of a command has a signal only when one ended it", async () => {
+  const resultOf = (program: SimulatedProgram) => after(100, sandbox().spawn(shell(program)).result);
+  expect(await resultOf({ durationMs: 1, signal: "SIGSEGV" })).toMatchObject({ exitCode: 139, signal: "SIGSEGV" });
+  expect(await resultOf({ durationMs: 1 })).toStrictEqual({ exitCode: 0 });
 });

@@ -11,6 +11,11 @@ test("who asks is believed of the aggregation layer alone", () => {
   expect(callerOf(trusted("any"), headers, { ...config, allowedNames: [] })).toEqual(ann);
 });
 
+test.each([["dev,ops"], ["dev , ops"], [["dev", "ops"]]])("%j are two groups", (groups) => {
+  const caller = callerOf(trusted("front-proxy"), { ...headers, "x-remote-group": groups }, config);
+  expect(caller.groups).toEqual(["dev", "ops"]);
+});
+
 test.each([
   ["a certificate of another authority", { trusted: false, name: "front-proxy" }, config.allowedNames, headers],
   ["no certificate", { trusted: false, name: undefined }, config.allowedNames, headers],

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
-import { runs } from "#api/resources.ts";
+import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { AgentWorld } from "./support/agent-world.ts";
 
 let world: AgentWorld;
@@ -93,4 +93,74 @@ test("an agent that is stopped in the middle of a question does not blame its ex
     undefined,
     [],
   ]);
+});
+
+test("a claim that a change of its Run has got ahead of is made again, and only then the program starts", async () => {
+  const asked: string[] = [];
+  const relabel = async () => {
+    const { metadata } = await world.run("a");
+    await world.client.of(runs).patch(metadata, { metadata: { labels: { changed: "yes" } } });
+  };
+  world.hold = (point) => {
+    if (!["api.request PUT", "executor.execute"].includes(point)) return undefined;
+    return asked.push(point) === 1 ? relabel() : undefined;
+  };
+  await assigned("a");
+  world.hasStore = false;
+  world.start();
+  expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  expect(asked).toEqual(["api.request PUT", "api.request PUT", "executor.execute", "api.request PUT"]);
+});
+
+test.each(["executor.watch", "executor.cancel"])("an agent that is stopped at %s blames nobody", async (point) => {
+  world.programs.set("a", () => ({ durationMs: 1e9 }));
+  world.watcher = (reached) => reached === point && world.crash();
+  world.start();
+  await assigned("a", { timeout: "1s" });
+  await world.until(() => world.agent === undefined);
+  await world.clock.elapse(1000);
+  expect([errors(), (await world.status("a")).phase]).toEqual([[], "Running"]);
+});
+
+test("a program that cannot be ended is in the log, and its Run does not pass for over", async () => {
+  world.programs.set("a", () => ({ durationMs: 1e9 }));
+  world.hold = (point) => (point === "executor.cancel" ? Promise.reject(new Error("unheard of")) : undefined);
+  world.start();
+  await assigned("a", { timeout: "1s" });
+  await world.until(() => errors().length > 0);
+  expect(errors()).toMatchObject([{ message: "attempt: it cannot be ended", run: "default/a" }]);
+  expect((await world.status("a")).phase).toBe("Running");
+});
+
+test("a Run that is cancelled while its directories are made gets no script, and never starts", async () => {
+  const made = Promise.withResolvers<void>();
+  const asked: string[] = [];
+  world.hold = (point) => {
+    asked.push(point);
+    return point === "files.createFile" ? made.promise : undefined;
+  };
+  world.start();
+  const { metadata } = await assigned("a");
+  await world.until(() => asked.includes("files.createFile"));
+  await world.client.of(runs).patch(metadata, { spec: { termination: { mode: "Immediate" } } });
+  await world.until(() => asked.includes("executor.cancel"));
+  made.resolve();
+  expect((await world.untilOver("a")).phase).toBe("Cancelled");
+  expect(asked.filter((point) => ["files.writeFile", "executor.execute"].includes(point))).toEqual([]);
+});
+
+test("a workspace that somebody else lets go while its directory is removed is no failure", async () => {
+  const client = world.client.of(persistentWorkspaces);
+  const { metadata } = await world.createWorkspace("ws");
+  let isGone = false;
+  const letGo = async () => {
+    await client.patch(metadata, { metadata: { finalizers: null } });
+    isGone = true;
+  };
+  world.hold = (point) => (point === "api.request PATCH" ? letGo() : undefined);
+  world.start();
+  await client.delete(metadata);
+  await world.until(() => isGone);
+  await world.clock.elapse(1000);
+  expect(world.logger.lines.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 });

@@ -83,6 +83,7 @@ test.each(Object.entries(results))("%s", (text, want) => {
 });
 
 const failures: Record<string, RegExp> = {
+  "«case(steps.a.outputs.x, 'yes', 'no')»": /a condition of case is neither true nor false/,
   "«steps.a.outputs.nope»":
     /^\$\{\{ steps\.a\.outputs\.nope \}\} at 1:1: steps\.a\.outputs has no "nope"; it has x, json, empty, key, Case and case$/,
   "x\n  «contains('a', steps.a.outputs.nope)»": /at 2:3: steps\.a\.outputs has no "nope"/,

@@ -73,3 +73,7 @@ test("the markers of a spec are found once each, as the shell will see them", ()
     `@krt-hash:"b's"@`,
   ]);
 });
+
+test("hashFiles is alone in its expression also with blanks around it", () => {
+  expect(translateText("${{   hashFiles('a')   }}", names)).toBe(translateText("${{hashFiles('a')}}", names));
+});

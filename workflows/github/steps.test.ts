@@ -9,6 +9,11 @@ test("a step is named by its id, its name, its action or its first line, and no 
   expect(steps.map(({ name }) => name)).toEqual(["b-2", "B", "make-all", "checkout", "step-5"]);
 });
 
+test("no step takes the name of the one that sets up the job, in any spelling", () => {
+  const { steps } = translateSteps("{id: Set_Up_Job, run: x}");
+  expect(steps.map(({ name }) => name)).toEqual(["Set_Up_Job-2"]);
+});
+
 test.each([
   ["{run: make}", { run: `${prelude()}make` }],
   ["{run: make, shell: sh}", { run: `${prelude()}make` }],

@@ -16,6 +16,14 @@ const places: Record<string, { script: string; want: (value: string) => string }
     script: `const a = /["'\`/]/.test("x") ? 1 : 4 / 2 / 1; if (/'/.test("a")) { }\n${print("a + @")}`,
     want: (v) => `2${v}`,
   },
+  "behind a regular expression that follows a blank": {
+    script: `const a = ( /'/.test("'") ); ${print("a + @")}`,
+    want: (v) => `true${v}`,
+  },
+  "behind a division that follows a blank": {
+    script: `const a = 8 / 2; ${print("a + @")} // x/y`,
+    want: (v) => `4${v}`,
+  },
   "behind divisions": { script: `const a = [8][0] / 2 + (4) / 2; ${print("a + @ + 'x/y'")}`, want: (v) => `6${v}x/y` },
 };
 

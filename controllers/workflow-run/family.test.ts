@@ -1,0 +1,37 @@
+import { expect, test } from "vitest";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
+import type { Informers } from "#controllers/informers.ts";
+import { familyOf } from "./family.ts";
+
+/** Runs of which each is the job of the one before; `isNeeded`: its job still waits for the next one. */
+function holderAmong(...chain: readonly (readonly [phase: string, isNeeded?: boolean])[]): string | undefined {
+  const all = chain.map(([phase, isNeeded = true], level) => ({
+    metadata: {
+      name: `run-${level}`,
+      namespace: "default",
+      uid: `uid-${level}`,
+      labels: { [labels.job]: "call" },
+      ownerReferences: [{ kind: "WorkflowRun", name: `run-${level - 1}`, uid: `uid-${level - 1}`, controller: true }],
+    },
+    status: {
+      phase,
+      jobs: { call: { phase: isNeeded ? "Running" : "Stopping", workflowRunName: `run-${level + 1}` } },
+    },
+  })) as unknown as WorkflowRun[];
+  const get = (key: string) => all.find(({ metadata }) => key === `default/${metadata.name}`);
+  const family = familyOf({ workflowRuns: { get } } as unknown as Informers);
+  return family.holderOf(all.at(-1) as WorkflowRun)?.metadata.name;
+}
+
+test("the nearest run above that is suspended holds a run, unless one in between ends", () => {
+  expect(holderAmong(["Running"], ["Running"], ["Running"])).toBeUndefined();
+  expect(holderAmong(["Suspended"], ["Running"], ["Running"])).toBe("run-0");
+  expect(holderAmong(["Suspended"], ["Suspended"], ["Running"])).toBe("run-1");
+  expect(holderAmong(["Suspended"], ["Stopping"], ["Running"])).toBeUndefined();
+});
+
+test("an end on its way down holds the runs that it has not reached, and not the one whose turn it is", () => {
+  expect(holderAmong(["Stopping", false], ["Running"], ["Running"])).toBe("run-0");
+  expect(holderAmong(["Stopping", false], ["Running"])).toBeUndefined();
+});
