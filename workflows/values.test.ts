@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { compileWorkflow } from "./compile-workflow.ts";
-import { headValues, runValues, stepsValues } from "./values.ts";
+import { headValues, outcomeOf, resultOf, runValues, stepsValues } from "./values.ts";
 
 test("a step sees the steps that have ended, and no others", () => {
   const steps = stepsValues([
@@ -20,4 +20,15 @@ test("run.reason and run.message say why the run will fail as soon as a job has"
     reason: "JobFailed",
     message: "job b did not succeed (StepFailed)",
   });
+});
+
+test.each([
+  ["Succeeded", "success", "success"],
+  ["Failed", "failure", "success"],
+  ["Cancelled", "cancelled", "cancelled"],
+  ["Skipped", "skipped", "skipped"],
+  ["Running", undefined, undefined],
+] as const)("%s is %s in GitHub's words, and %s with continue-on-error", (phase, outcome, continued) => {
+  expect([outcomeOf({ phase }), resultOf({ phase })]).toEqual([outcome, outcome]);
+  expect(resultOf({ phase, continued: true })).toBe(continued);
 });

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { parseTime } from "#api/time.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
@@ -44,4 +45,22 @@ test.each([
 
 test("a controller that was away starts one run, for the last time", async () => {
   expect(await after(10, {}, 86_420)).toBe("1440 Running");
+});
+
+test("a run that is deleted is not started again for its time: the Workflow remembers that", async () => {
+  const plane = new ControlPlane();
+  onTestFinished(() => plane.stop());
+  await plane.elapse(60_000 - (plane.clock.now() % 60_000));
+  const due = plane.clock.now() + 60_000;
+  const jobs = { a: { "runs-on": "bash", steps: [{ run: "true" }] } };
+  const on = { schedule: [{ cron: "* * * * *" }] };
+  await plane.create(workflows, { metadata: { name: "w", namespace: "default" }, spec: { on, jobs } });
+  await plane.start((...deps) => [createWorkflowTemplate(...deps), createWorkflowSchedule(...deps)]);
+  const all = async () => (await plane.client.of(workflowRuns).list({})).items;
+  await plane.until(async () => (await all()).length > 0);
+  await plane.elapse(1000);
+  expect(parseTime((await plane.find(workflows, "w"))?.status?.lastScheduleTime)).toBe(due);
+  for (const { metadata } of await all()) await plane.client.of(workflowRuns).delete(metadata);
+  await plane.elapse(20_000);
+  expect(await all()).toEqual([]);
 });

@@ -28,3 +28,13 @@ test("whoever is too far behind has lost its place, and the newest chunk always 
   backlog.push([], 500, 100);
   expect(backlog.take(quick)).toMatchObject({ bytes: 500 });
 });
+
+test("nothing is kept for a reader that has left", () => {
+  const backlog = new Backlog(undefined);
+  const [slow, quick] = [backlog.join(), backlog.join()];
+  backlog.push([], 10, 100);
+  backlog.take(quick);
+  expect(backlog.bytes).toBe(10);
+  backlog.leave(slow);
+  expect(backlog.bytes).toBe(0);
+});

@@ -5,6 +5,7 @@ const cases: Record<string, { header: string | undefined; want: ReturnType<typeo
   "no header": { header: undefined, want: undefined },
   "from a byte to the end": { header: "bytes=4-", want: { start: 4, end: 10 } },
   "from the beginning": { header: "bytes=0-", want: { start: 0, end: 10 } },
+  "with blanks around it": { header: " bytes=4- ", want: { start: 4, end: 10 } },
   "a part": { header: "bytes=2-5", want: { start: 2, end: 6 } },
   "one byte": { header: "bytes=9-9", want: { start: 9, end: 10 } },
   "more than there is": { header: "bytes=5-500", want: { start: 5, end: 10 } },

@@ -5,7 +5,9 @@ import { expect, onTestFinished, test } from "vitest";
 import { systemClock } from "#kube/system.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { memoryLogger } from "#kube/testing/memory-logger.ts";
+import { failure } from "#kube/transport.ts";
 import { ArtifactMissingError } from "#stores/port.ts";
+import type { Service } from "./service.ts";
 import { serveServices } from "./service-port.ts";
 
 test("a caller whose key cannot be looked up loses the connection, and the log says why", async () => {
@@ -52,4 +54,17 @@ test.each([
     await text(response);
     expect(response.statusCode, path).toBe(code);
   }
+});
+
+test("a session that takes no client says why, and gets none", async () => {
+  const pair = makeCertificate("localhost");
+  const refusal = failure(429, "TooManyRequests", "it has enough clients");
+  const full = { refusal: () => refusal, connect: () => expect.unreachable() } as unknown as Service;
+  const address = { host: "127.0.0.1", port: 0, pair, identify: async () => "gateway" as const };
+  const port = await serveServices(address, { clock: systemClock, logger: memoryLogger(), find: () => full });
+  onTestFinished(() => port.close());
+  const tls = { agent: false, ca: pair.cert, servername: "localhost", cert: pair.cert, key: pair.key };
+  const headers = { connection: "Upgrade", upgrade: "websocket" };
+  const [response] = await once(get(`${port.endpoint.url}/runs/u/session`, { ...tls, headers }), "response");
+  expect([response.statusCode, JSON.parse(await text(response))]).toEqual([429, refusal]);
 });

@@ -324,6 +324,18 @@ test("bytes that were changed in the store are found out", async () => {
   await expect(stage(s, [{ ref: s.file, path: "x" }])).rejects.toThrow(/the bytes have digest/);
 });
 
+test("a store that sends more than it has announced is not believed, though the beginning is right", async () => {
+  const { file, files, store: honest } = await setup();
+  const open = async () => ({ sizeBytes: file.sizeBytes, read: () => tooMuch(), close: async () => {} });
+  let pieces = 0;
+  async function* tooMuch() {
+    for (; pieces < 100; pieces++) yield bytes("the file");
+  }
+  const store = { ...honest, open };
+  await expect(stage({ files, store }, [{ ref: file, path: "x" }])).rejects.toThrow(/do not use them/);
+  expect([pieces, await files.stat(`${work}/x`)]).toEqual([1, undefined]);
+});
+
 test("a store that sends too little is asked again, and the Run never sees the half", async () => {
   const s = await setup();
   s.faults.read = (chunk, path) => (path.includes("/artifacts/dist") ? chunk.subarray(0, 3) : chunk);

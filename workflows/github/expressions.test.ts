@@ -75,5 +75,5 @@ test("the markers of a spec are found once each, as the shell will see them", ()
 });
 
 test("hashFiles is alone in its expression also with blanks around it", () => {
-  expect(translateText("${{   hashFiles('a')   }}", names)).toBe(translateText("${{hashFiles('a')}}", names));
+  expect(translateText("${{   hashFiles('a')   }}", names)).toBe("${{ '@krt-hash:a@' }}");
 });

@@ -210,6 +210,7 @@ const notFollowed: Record<string, { script: string; want: RegExp }> = {
   "a brace is not closed": { script: "echo @ ${x", want: /this brace is not closed/ },
   "a parenthesis is not closed": { script: "echo @ $(x", want: /this parenthesis is not closed/ },
   "a parenthesis closes nothing": { script: "echo @ )", want: /this parenthesis closes nothing/ },
+  "a test is not closed by brackets in quotes": { script: "[[ @ = ']]'", want: /this \[\[ is not closed/ },
   "a test is not closed": { script: "[[ @ = x", want: /this \[\[ is not closed/ },
   "a calculation is not closed": { script: "echo @ $((1", want: /this calculation is not closed/ },
   "a here-document has no end": { script: "cat <<EOF\n@\n", want: /^1:5: the here-document has no line EOF/ },

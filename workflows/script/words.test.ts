@@ -25,6 +25,8 @@ const cases: Record<string, [script: string, value: string, want: string]> = {
   "options with quotes": ["printf '<%s>' «»", `-k "not slow" --x='a b' it\\ is`, "<-k><not slow><--x=a b><it is>"],
   "wildcards stand for files": ["printf '<%s>' «»", "*.py -v", "<a.py><b.py><-v>"],
   "quoted wildcards do not": ["printf '<%s>' «»", "'*.py' -v", "<*.py><-v>"],
+  "nor do those behind a backslash": ["printf '<%s>' «»", "\\*.py -v", "<*.py><-v>"],
+  "a backslash before something else takes nothing from them": ["printf '<%s>' «»", "*.py a\\ b", "<a.py><b.py><a b>"],
   "text around it goes with the first and the last word": ["printf '<%s>' x«»y", "1 2 3", "<x1><2><3y>"],
   "no word at all": ["set -- «»; printf $#", " ", "0"],
   "an empty word": ["printf '<%s>' «»", "a '' b", "<a><><b>"],
@@ -34,6 +36,10 @@ const cases: Record<string, [script: string, value: string, want: string]> = {
 
 test.each(Object.entries(cases))("%s", (_, [script, value, want]) => {
   expect(printed(script, value)).toBe(want);
+});
+
+test.each(["*.py '*.js'", "*.py \\*.js"])("wildcards with and without quotes in one value are refused: %s", (value) => {
+  expect(printed("printf '<%s>' «»", value)).toContain("it has wildcards with and without quotes");
 });
 
 test("what only a shell could fill in is refused, in the words of the value", () => {

@@ -1,0 +1,30 @@
+import { expect, test } from "vitest";
+import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+import { annotations, labels } from "#api/labels.ts";
+import { stamp } from "./stamp.ts";
+
+const stop = (creator?: string) =>
+  ({
+    metadata: { annotations: { [annotations.creator]: creator } },
+    spec: { action: "Stop" },
+  }) as unknown as WorkflowAction;
+
+const metadata = {
+  name: "run",
+  uid: "u",
+  labels: { [labels.action]: "Stop", [labels.actor]: "ann" },
+  annotations: { [annotations.actor]: "ann" },
+};
+
+test("a run that says it already is not written again", () => {
+  expect(stamp({ metadata }, stop("ann"))).toBeUndefined();
+});
+
+test.each([
+  ["bob", "bob"],
+  [undefined, null],
+])("the action of %s replaces the actor before", (creator, actor) => {
+  expect(stamp({ metadata }, stop(creator))).toMatchObject({
+    metadata: { uid: "u", labels: { [labels.actor]: actor }, annotations: { [annotations.actor]: actor } },
+  });
+});
