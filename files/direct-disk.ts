@@ -98,7 +98,7 @@ export const directDisk: Disk = {
   unlink: (path, sizeBytes) =>
     sizeBytes > smallBytes ? pooledDisk.unlink(path, sizeBytes) : direct(() => fs.unlinkSync(path)),
   async *names(path) {
-    // An open directory of Node costs three times as much as this, which has no bound of its own.
+    // Cheaper than an open directory of Node, but it has no bound of its own.
     if (fs.statSync(path).size <= smallDirectoryBytes) {
       yield* await direct(() => fs.readdirSync(path, "latin1"));
       return;
