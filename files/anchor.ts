@@ -10,7 +10,7 @@ import type { Disk, Handle } from "./disk.ts";
 
 const linux = process.platform === "linux";
 /** Not among Node's constants: a descriptor that only names the inode and needs no permission on it. */
-const O_PATH = linux ? 0o10000000 : 0;
+export const O_PATH = linux ? 0o10000000 : 0;
 const { O_DIRECTORY, O_NOFOLLOW, O_RDONLY, O_NONBLOCK } = constants;
 
 export interface Anchor {
@@ -65,10 +65,12 @@ export function openInode(disk: Disk, at: string | Buffer): Promise<Handle> {
  * on Linux it is the kernel's number of the mount, where that is told.
  */
 export async function mountOf(handle: Handle): Promise<string> {
-  // Made up by the kernel in memory: a trip to the thread pool would take ten times as long as the answer.
-  const mount = linux ? /^mnt_id:\s*(\d+)$/m.exec(beginningOf(`/proc/self/fdinfo/${handle.fd}`))?.[1] : undefined;
-  return mount ?? `device ${(await handle.stat()).dev}`;
+  return mountNumberOf(handle.fd) ?? `device ${(await handle.stat()).dev}`;
 }
+
+/** Made up by the kernel in memory: a trip to the thread pool would take ten times as long as the answer. */
+export const mountNumberOf = (fd: number): string | undefined =>
+  linux ? /^mnt_id:\s*(\d+)$/m.exec(beginningOf(`/proc/self/fdinfo/${fd}`))?.[1] : undefined;
 
 /** Room for the first three lines, which are position, flags and mount (proc_pid_fdinfo(5)). */
 const beginning = Buffer.alloc(256);

@@ -15,9 +15,9 @@ const localTypes: ReadonlySet<number> = new Set([0xef53, 0x58465342, 0x9123683e,
 export const diskOf = async (directory: string): Promise<Disk> =>
   localTypes.has((await statfs(directory)).type) ? directDisk : pooledDisk;
 
-const smallBytes = 16 * 1024;
+export const smallBytes = 16 * 1024;
 /** The size of a directory grows with its entries, by two bytes each at least (Btrfs). An empty one has a block on ext4. */
-const smallDirectoryBytes = 4096;
+export const smallDirectoryBytes = 4096;
 /** After so many calls everything else gets its turn: a large tree must not hold up claims and probes. */
 const callsInARow = 256;
 let calls = 0;
@@ -85,6 +85,7 @@ class DirectHandle implements Handle {
 }
 
 export const directDisk: Disk = {
+  isLocal: true,
   open: (path, flags, mode) => direct(() => new DirectHandle(fs.openSync(path, flags, mode))),
   lstat: (path) => direct(() => fs.lstatSync(path)),
   find: (path) => direct(() => fs.lstatSync(path, { throwIfNoEntry: false })),

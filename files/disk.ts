@@ -17,6 +17,8 @@ export interface Handle {
 }
 
 export interface Disk {
+  /** The kernel answers small calls from memory. */
+  readonly isLocal?: boolean;
   open(path: Path, flags: number, mode?: number): Promise<Handle>;
   lstat(path: Path): Promise<Stats>;
   /** The same; undefined when nothing is there. */

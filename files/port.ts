@@ -34,6 +34,27 @@ export interface Files {
   removeDirectory(path: string): Promise<void>;
   /** Makes the entries of a directory durable. */
   syncDirectory(path: string): Promise<void>;
+  /** Absent where the volume has no quicker way than the calls above. */
+  readonly skeletons?: Skeletons | undefined;
+}
+
+/** An empty file, or with `entries` a directory of such things. */
+export interface Skeleton {
+  readonly mode: number;
+  readonly entries?: Readonly<Record<string, Skeleton>>;
+}
+
+/**
+ * Short cuts for the few empty directories that every Run gets and most leave as they are. No link is followed. None throws: where
+ * anything is otherwise than expected the answer is false, a part may be done, and the caller goes the plain way.
+ */
+export interface Skeletons {
+  /** In a directory that exists, at a path that does not. */
+  make(path: string, skeleton: Skeleton): boolean;
+  /** Whether these entries of a directory are there, each of its kind, with nothing in them. */
+  areEmpty(directory: string, entries: Readonly<Record<string, Skeleton>>): boolean;
+  /** Its files may have some content. */
+  remove(path: string, skeleton: Skeleton): boolean;
 }
 
 export type EntryKind = "File" | "Directory" | "Symlink" | "Other";

@@ -4,6 +4,7 @@ import { realpath } from "node:fs/promises";
 import { type Anchor, anchor, handlePath, openDirectory, openForReading, openInode } from "#files/anchor.ts";
 import { segmentsBelow, splitLeaf } from "#files/below.ts";
 import { readAll } from "#files/bytes.ts";
+import { directSkeletons } from "#files/direct-skeletons.ts";
 import { mapErrors, toFilesError } from "#files/errno.ts";
 import { decodeName } from "#files/names.ts";
 import {
@@ -15,6 +16,7 @@ import {
   isFilesError,
   type OpenedDirectory,
   type OpenedFile,
+  type Skeletons,
 } from "#files/port.ts";
 import { removeTree } from "#files/remove-tree.ts";
 import { type Disk, type Handle, pooledDisk } from "./disk.ts";
@@ -35,6 +37,7 @@ export async function openSystemFiles(root: string, disk = pooledDisk): Promise<
 
 export class SystemFiles implements Files {
   readonly root: string;
+  readonly skeletons: Skeletons | undefined;
   readonly #disk: Disk;
   readonly #realRoot: string;
 
@@ -42,6 +45,7 @@ export class SystemFiles implements Files {
     this.#disk = disk;
     this.root = root;
     this.#realRoot = realRoot;
+    this.skeletons = disk.isLocal && process.platform === "linux" ? directSkeletons(root, realRoot) : undefined;
   }
 
   async stat(path: string): Promise<FileInfo | undefined> {

@@ -4,7 +4,7 @@ import type { Run } from "#api/kinds/run.ts";
 import { deadlineOf, silenceMs } from "#api/runs.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { FilesError } from "#files/port.ts";
-import { readOutputsFile } from "#files/runs.ts";
+import { hasNoResults, readOutputsFile } from "#files/runs.ts";
 import type { AttemptEvent } from "#machines/attempt.ts";
 import { collectArtifacts } from "#runtime/artifacts/collect.ts";
 import { impatientStore } from "#runtime/artifacts/impatient-store.ts";
@@ -54,6 +54,7 @@ function stagingOwner({ metadata, spec }: Run): string {
  * @param secrets values that must not become visible in the status
  */
 export async function collect(deps: AgentDeps, layout: RunLayout, secrets: readonly string[]): Promise<AttemptEvent> {
+  if (hasNoResults(deps.files, layout)) return { type: "COLLECTED", outputs: {}, artifacts: 0 };
   try {
     const parsed = parseOutputs(await readOutputsFile(deps.files, layout, outputReadBytes), textMask(secrets));
     if (!parsed.ok) return { type: "FAILED", reason: parsed.reason, message: parsed.message };

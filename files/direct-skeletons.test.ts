@@ -1,0 +1,112 @@
+/** The short cuts for the directories of a Run come to the same as the plain way, and lead nowhere else. */
+import fs from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { directDisk } from "#files/direct-disk.ts";
+import { pooledDisk } from "#files/disk.ts";
+import { type RunLayout, runLayout, runParents } from "#files/layout.ts";
+import { hasNoResults, prepareRun, removeRun } from "#files/runs.ts";
+import { openSystemFiles } from "#files/system-files.ts";
+import { canMount, mountBind, unmount } from "#test/support/mounts.ts";
+
+let top = "";
+beforeEach(() => {
+  top = fs.mkdtempSync(join(tmpdir(), "krt-skeleton-"));
+});
+afterEach(() => fs.rmSync(top, { recursive: true, force: true }));
+
+/** Paths with their kinds and modes. */
+const treeOf = (root: string) =>
+  (fs.readdirSync(root, { recursive: true }) as string[])
+    .sort()
+    .map((path) => `${path} ${fs.lstatSync(join(root, path)).mode.toString(8)}`);
+
+async function prepared(name: string, disk = directDisk, workspace?: string) {
+  const root = join(top, name);
+  for (const parent of runParents(root)) fs.mkdirSync(parent, { recursive: true });
+  const files = await openSystemFiles(root, disk);
+  const layout = runLayout(root, { runUid: "u", attempt: 2, ...(workspace && { workspace }) });
+  await prepareRun(files, layout);
+  return { root, files, layout };
+}
+
+test.each([
+  [0o022, undefined],
+  [0o077, undefined],
+  [0o022, "shared"],
+])("with the umask %i and the workspace %s the same is made and removed as the plain way", async (umask, workspace) => {
+  const before = process.umask(umask);
+  onTestFinished(() => void process.umask(before));
+  const quick = await prepared("quick", directDisk, workspace);
+  const plain = await prepared("plain", pooledDisk, workspace);
+  expect(treeOf(quick.root)).toEqual(treeOf(plain.root));
+  for (const { files, layout } of [quick, plain]) await removeRun(files, layout);
+  expect(treeOf(quick.root)).toEqual(treeOf(plain.root));
+});
+
+test("a Run that touches nothing needs nothing but the short cuts", async () => {
+  const refuse = () => Promise.reject(new Error("the plain way was taken"));
+  const { files, layout, root } = await prepared("quick", { ...directDisk, open: refuse });
+  expect(hasNoResults(files, layout)).toBe(true);
+  await removeRun(files, layout);
+  expect(runParents(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
+});
+
+test("who prepares again finds nothing of before", async () => {
+  const { files, layout, root } = await prepared("quick");
+  const fresh = treeOf(root);
+  for (const directory of [layout.workingDirectory, layout.tmp]) fs.writeFileSync(`${directory}/left`, "");
+  await prepareRun(files, layout);
+  expect(treeOf(root)).toEqual(fresh);
+});
+
+const places = ["workingDirectory", "runDirectory", "attemptDirectory", "home", "tmp", "artifacts", "outputs"] as const;
+
+test.each(places)("what a program has written to its %s is removed", async (place) => {
+  const { files, layout, root } = await prepared("quick");
+  fs.writeFileSync(place === "outputs" ? layout.outputs : `${layout[place]}/left`, "x".repeat(20_000));
+  expect(hasNoResults(files, layout)).toBe(place !== "outputs" && place !== "artifacts");
+  await removeRun(files, layout);
+  expect(runParents(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
+});
+
+test.each(places)("a link in place of %s is not followed, though it leads to just the same", async (place) => {
+  const [{ files, layout }, other] = [await prepared("quick"), await prepared("other")];
+  const before = treeOf(other.root);
+  fs.rmSync(layout[place], { recursive: true });
+  fs.symlinkSync(other.layout[place], layout[place]);
+  expect(hasNoResults(files, layout)).toBe(["workingDirectory", "home", "tmp"].includes(place));
+  await removeRun(files, layout);
+  expect(treeOf(other.root)).toEqual(before);
+  expect(fs.existsSync(layout.runDirectory) || fs.existsSync(layout.workingDirectory)).toBe(false);
+});
+
+test.each(["runs", ".kruntimes/runs", ".kruntimes"])(
+  "nothing is made or removed through a link at %s",
+  async (path) => {
+    const [{ files, layout, root }, other] = [await prepared("quick"), await prepared("other")];
+    const before = treeOf(other.root);
+    fs.rmSync(join(root, path), { recursive: true });
+    fs.symlinkSync(join(other.root, path), join(root, path));
+    const next: RunLayout = runLayout(root, { runUid: "next", attempt: 1 });
+    await expect(prepareRun(files, next)).rejects.toMatchObject({ code: "Unsafe" });
+    await expect(removeRun(files, layout)).rejects.toMatchObject({ code: "Unsafe" });
+    expect(treeOf(other.root)).toEqual(before);
+  },
+);
+
+test.runIf(canMount).each(["runDirectory", "attemptDirectory"] as const)(
+  "what is mounted at %s is not removed",
+  async (place) => {
+    const [{ files, layout }, other] = [await prepared("quick"), await prepared("other")];
+    const before = treeOf(other.root);
+    mountBind(other.layout[place], layout[place]);
+    try {
+      await expect(removeRun(files, layout)).rejects.toThrow("something is mounted");
+    } finally {
+      unmount(layout[place]);
+    }
+    expect(treeOf(other.root)).toEqual(before);
+  },
+);
