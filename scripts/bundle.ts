@@ -3,7 +3,7 @@
  * package has them), `dist/node`, `dist/terminal.node` and `dist/launcher.h`.
  */
 import { constants, copyFile, cp, mkdir, rm, stat, writeFile } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { executorNodeArguments } from "#runtime/executor/node-arguments.ts";
 import { keptPrefix, keptVariables } from "#runtime/injector/kept-variables.ts";
@@ -18,6 +18,7 @@ export async function bundle(directory: string): Promise<void> {
   await buildApp(join(directory, "app"));
   await copyNode(join(directory, "node"));
   await copyTerminals(join(directory, "app/node_modules"), directory);
+  await copyKoffi(join(directory, "app/node_modules"));
   await writeFile(join(directory, "launcher.h"), launcherHeader());
 }
 
@@ -41,6 +42,13 @@ async function copyTerminals(target: string, directory: string): Promise<void> {
   }
   const library = join(target, `${terminalPackage}-linux-${process.arch}`, "pty.node");
   await copyFile(library, join(directory, "terminal.node"));
+}
+
+/** What lets the executor call the C library. Not its build for musl: our Node brings glibc, whatever the image around it has. */
+async function copyKoffi(target: string): Promise<void> {
+  const name = `@koromix/koffi-linux-${process.arch}`;
+  const filter = (path: string) => !basename(path).startsWith("musl");
+  await cp(join(root, "node_modules", name), join(target, name), { recursive: true, filter });
 }
 
 /** What the launcher (images/launcher.c) takes from the sources, as C. */

@@ -7,7 +7,9 @@ import { apiAccess } from "#kube/process/api-access.ts";
 import { serveHttp } from "#kube/process/http-server.ts";
 import { createLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { directChannel } from "#runtime/link/direct-channel.ts";
+import { grpcChannel } from "#runtime/link/grpc-channel.ts";
+import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { LogSpool } from "#runtime/logs/spool.ts";
 import { createStreamSink } from "#runtime/logs/stream-sink.ts";
@@ -67,7 +69,7 @@ export async function main(args: readonly string[]): Promise<void> {
     await openServices(flags, { ...ports, keeper, find: () => undefined });
     return;
   }
-  const executor = new GrpcExecutorClient(flags.socket);
+  const executor = new RemoteExecutor(directChannel(flags.socket, grpcChannel(flags.socket), systemClock));
   const files = await openSystemFiles(flags.workspaceRoot, await diskOf(flags.workspaceRoot));
   // In a Pod of a real cluster the directory for temporary files is the agent's own, and outlives a restart of its container.
   if (flags.port !== undefined) await removeLeftClones();

@@ -5,6 +5,7 @@
  */
 import { closeSync, constants, readFileSync } from "node:fs";
 import { Socket } from "node:net";
+import type { Libc } from "#runtime/executor/libc.ts";
 
 /** Milliseconds between two looks. */
 const lookMs = 50;
@@ -14,16 +15,19 @@ type Switch = Socket & { readonly _handle: { setBlocking(blocking: boolean): voi
 
 export class BlockingEnds {
   readonly #ends: Map<number, Switch | undefined>;
+  readonly #libc: Libc | undefined;
   readonly #timer = setInterval(() => this.look(), lookMs).unref();
 
   /** @param ends writing ends that a process has got; they are ours from here on */
-  constructor(ends: readonly number[]) {
+  constructor(ends: readonly number[], libc?: Libc) {
+    this.#libc = libc;
     this.#ends = new Map(ends.map((fd) => [fd, undefined]));
   }
 
   look(): void {
     for (const [fd, known] of this.#ends) {
-      if (!isNonBlocking(fd)) continue;
+      this.#libc?.keepBlocking(fd);
+      if (this.#libc !== undefined || !isNonBlocking(fd)) continue;
       // Not made before it is needed: that sets the flag itself.
       const socket = known ?? (new Socket({ fd, readable: false, writable: true }) as Switch);
       this.#ends.set(fd, socket);

@@ -1,23 +1,34 @@
-import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { systemClock } from "#kube/system-clock.ts";
+import { directChannel } from "#runtime/link/direct-channel.ts";
+import { grpcChannel } from "#runtime/link/grpc-channel.ts";
+import { RemoteExecutor } from "#runtime/link/remote-executor.ts";
 import { shellSubject } from "#runtime/proto/conformance.ts";
 import { describeExecutorContract } from "#runtime/testing/executor-contract.ts";
 import { startTestExecutor } from "#runtime/testing/test-executor.ts";
 
-describeExecutorContract("the process executor over gRPC", async (directory) => {
-  const socketPath = `${directory}/executor.sock`;
-  let executor = await startTestExecutor(socketPath);
-  const client = new GrpcExecutorClient(socketPath);
-  return {
-    ...shellSubject(client, directory),
-    async crash() {
-      await executor.end("SIGKILL");
-    },
-    async boot() {
-      executor = await startTestExecutor(socketPath);
-    },
-    async close() {
-      client.close();
-      await executor.end("SIGTERM");
-    },
-  };
-});
+const channels = {
+  "over gRPC": grpcChannel,
+  // With nothing to fall back on.
+  "called directly": (path: string) => directChannel(path, grpcChannel(`${path}.none`), systemClock),
+};
+
+for (const [way, channelTo] of Object.entries(channels)) {
+  describeExecutorContract(`the process executor ${way}`, async (directory) => {
+    const socketPath = `${directory}/executor.sock`;
+    let executor = await startTestExecutor(socketPath);
+    const client = new RemoteExecutor(channelTo(socketPath));
+    return {
+      ...shellSubject(client, directory),
+      async crash() {
+        await executor.end("SIGKILL");
+      },
+      async boot() {
+        executor = await startTestExecutor(socketPath);
+      },
+      async close() {
+        client.close();
+        await executor.end("SIGTERM");
+      },
+    };
+  });
+}

@@ -5,6 +5,7 @@ import { environmentOf, type Marks } from "#runtime/executor/environment.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import { argvOf, type StartFailure, startFailure } from "#runtime/executor/interpreter.ts";
 import { anyLeft, type Grace, type KillTarget, type KillWorld, killAll } from "#runtime/executor/kill.ts";
+import type { Libc } from "#runtime/executor/libc.ts";
 import type { Memory, MemoryAccount } from "#runtime/executor/memory/port.ts";
 import type { PipeSource } from "#runtime/executor/pipes.ts";
 import { type ProcessListener, type RunningProcess, startProcess } from "#runtime/executor/process.ts";
@@ -23,6 +24,8 @@ import {
 
 export interface ExecutionWorld extends KillWorld {
   readonly pipes: PipeSource;
+  /** Absent where it is not to be had. */
+  readonly libc?: Libc | undefined;
   /** Marks the processes of this executor. */
   readonly executor: string;
   readonly containerEnv: Readonly<Record<string, string | undefined>>;
@@ -152,7 +155,7 @@ export class Execution implements ProcessListener {
         const pipes = terminal === undefined ? await this.#world.pipes.take() : undefined;
         this.#process =
           terminal === undefined
-            ? await this.#memory.within(() => startProcess(command, pipes, this))
+            ? await this.#memory.within(() => startProcess(command, pipes, this, this.#world.libc))
             : await startOnTerminal(command, terminal, this);
         this.log.started(this.#world.clock.now());
         return;

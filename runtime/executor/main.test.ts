@@ -1,4 +1,5 @@
 /** The executor as a process: its start, its end, its socket, and what happens to what it started. */
+
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -7,6 +8,7 @@ import { Client, credentials, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { loadLibc } from "#runtime/executor/libc.ts";
 import { killExecutorProcesses, startExecutor } from "#runtime/executor/main.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { type ExecutionEvent, ExecutorUnavailableError } from "#runtime/executor-client.ts";
@@ -107,31 +109,41 @@ test("an image without the interpreter is unhealthy with advice, and becomes hea
   await executor.stop(0);
 });
 
-test("an image without mkfifo does with sockets for output", async () => {
-  const bin = `${directory}/bin`;
-  await mkdir(bin);
-  await symlink("/bin/bash", `${bin}/bash`);
-  const socketPath = `${directory}/sockets`;
+const noLibc = () => Promise.reject(new Error("not here"));
+
+test.each([
+  ["with the C library programs get pipes, whatever the image has", loadLibc, [], "pipe"],
+  ["without it they get pipes by mkfifo", noLibc, ["mkfifo"], "pipe"],
+  ["an image without mkfifo does with sockets for output then", noLibc, [], "socket"],
+])("%s", async (_, load, programs, kind) => {
+  const bin = await mkdtemp(`${directory}/bin`);
+  for (const name of ["bash", ...programs]) await symlink(`/bin/${name}`, `${bin}/${name}`);
+  const socketPath = `${bin}/s`;
   const executor = await startExecutor({
     socketPath,
     interpreter: "bash",
     containerEnv: { PATH: bin },
     log: silentLogger,
+    loadLibc: load,
   });
   const client = new GrpcExecutorClient(socketPath);
   const id = { runUid: "u", attempt: 1 };
-  const args = ["bash", "-c", "echo out; echo err >&2; [ -S /dev/stdout ] || [ -S /proc/self/fd/1 ] && exit 5"];
+  const args = [
+    "bash",
+    "-c",
+    "[ -S /proc/self/fd/1 ] && echo socket; [ -p /proc/self/fd/1 ] && echo pipe; echo err >&2",
+  ];
   await client.execute({ ...id, bootId: executor.bootId, workingDir: directory, args, env: {} });
   const events = await eventsOf(client, id);
-  expect([outputOf(events).toString(), outputOf(events, "stderr").toString()]).toEqual(["out\n", "err\n"]);
-  expect(exitOf(events).exitCode).toBe(5);
+  expect([outputOf(events).toString(), outputOf(events, "stderr").toString()]).toEqual([`${kind}\n`, "err\n"]);
+  expect(exitOf(events).exitCode).toBe(0);
   client.close();
   await executor.stop(0);
 });
 
 test("the socket is for user and group only", async () => {
   const executor = await inProcess(`${directory}/mode`);
-  expect((await stat(`${directory}/mode`)).mode & 0o777).toBe(0o660);
+  for (const name of ["mode", "mode.d"]) expect((await stat(`${directory}/${name}`)).mode & 0o777).toBe(0o660);
   await executor.stop(0);
 });
 

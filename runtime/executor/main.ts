@@ -11,8 +11,9 @@ import type { ExecutionWorld } from "#runtime/executor/execution.ts";
 import { Executions } from "#runtime/executor/executions.ts";
 import { findInterpreter, type InterpreterName } from "#runtime/executor/interpreter.ts";
 import { killAll } from "#runtime/executor/kill.ts";
+import { type Libc, loadLibc } from "#runtime/executor/libc.ts";
 import { systemMemory } from "#runtime/executor/memory/system.ts";
-import { NamedPipes } from "#runtime/executor/pipes.ts";
+import { NamedPipes, plainPipes } from "#runtime/executor/pipes.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { serve } from "#runtime/executor/server.ts";
 import { createStderrLogger } from "#runtime/executor/stderr-logger.ts";
@@ -29,6 +30,8 @@ export type ExecutorOptions = {
   /** Default: JSON lines on stderr. */
   readonly log?: Logger;
   readonly clock?: Clock;
+  /** Where it fails, processes are started as Node does it, which takes longer. */
+  readonly loadLibc?: () => Promise<Libc>;
 } & (
   | { readonly interpreter: InterpreterName }
   /** Command prefix to which the path of a script is appended. */
@@ -58,11 +61,17 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   // Before any process is started, which would stand in the way of dividing the cgroup.
   const { memory, ...ofMemory } = systemMemory(`${socketPath}.largest`, clock, log);
   const background = new Background({ clock, processes: systemProcesses });
-  const pipes = new NamedPipes(`${socketPath}.pipes`, path);
+  let withoutLibc: string | undefined;
+  const libc = await (options.loadLibc ?? loadLibc)().catch((error: unknown) => {
+    withoutLibc = error instanceof Error ? error.message : String(error);
+    return undefined;
+  });
+  const pipes = libc === undefined ? new NamedPipes(`${socketPath}.pipes`, path) : plainPipes(libc.pipe);
   const world: ExecutionWorld = {
     clock,
     processes: systemProcesses,
     pipes,
+    libc,
     executor: socketPath,
     containerEnv,
     interpreter: findInterpreter(options, path).command,
@@ -91,7 +100,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     await pipes.close();
     throw error;
   });
-  log.info("serving", { socketPath, bootId });
+  log.info("serving", { socketPath, bootId, ...(withoutLibc !== undefined && { withoutLibc }) });
   return {
     bootId,
     stop(graceMs) {

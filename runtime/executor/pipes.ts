@@ -1,6 +1,6 @@
 /**
  * Adapter: pipes for the output of processes. Node gives children sockets in place of pipes, and those cannot be opened by name,
- * so `echo oops > /dev/stderr` or `tee /dev/stdout` in a script would fail with "No such device or address". Named pipes can.
+ * so `echo oops > /dev/stderr` or `tee /dev/stdout` in a script would fail with "No such device or address". Pipes can.
  */
 import { spawn } from "node:child_process";
 import { closeSync, constants, mkdirSync, openSync, rmSync, unlinkSync } from "node:fs";
@@ -18,11 +18,27 @@ export interface PipeSource {
   close(): Promise<void>;
 }
 
+/** Pipes without a name, each made when it is needed. */
+export function plainPipes(pipe: () => Pipe): PipeSource {
+  return {
+    async take() {
+      const first = pipe();
+      try {
+        return [first, pipe()];
+      } catch (error) {
+        closePipe(first);
+        throw error;
+      }
+    },
+    async close() {},
+  };
+}
+
 const batch = 64;
 const refillBelow = 16;
 
 /**
- * Makes named pipes ahead of need, as one call of `mkfifo` takes as long as the start of a program and Node cannot make them
+ * Where the C library is not to be had: makes named pipes ahead of need, as one call of `mkfifo` takes as long as the start of a program and Node cannot make them
  * itself. Each is used once and has no name from the moment it is open.
  *
  * @param directory is removed and made anew; only we may use it.

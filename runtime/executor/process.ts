@@ -1,20 +1,12 @@
 /** Adapter: starts one process and reads its output. */
-import { type ChildProcess, spawn } from "node:child_process";
 import { Socket } from "node:net";
 import type { Readable } from "node:stream";
 import { BlockingEnds } from "#runtime/executor/blocking.ts";
+import { type Child, type Command, type Exited, forkChild, spawnChild } from "#runtime/executor/children.ts";
+import type { Libc } from "#runtime/executor/libc.ts";
 import { closePipe, type Pipe } from "#runtime/executor/pipes.ts";
 import { ProcessInput } from "#runtime/executor/process-input.ts";
 import type { OutputStream } from "#runtime/executor-client.ts";
-
-export interface Command {
-  readonly file: string;
-  readonly args: readonly string[];
-  readonly workingDir: string;
-  readonly env: Readonly<Record<string, string | undefined>>;
-  /** Standard input comes by {@link RunningProcess.input}; otherwise it is /dev/null. */
-  readonly input?: boolean;
-}
 
 export interface ProcessListener {
   output(stream: OutputStream, bytes: Uint8Array): void;
@@ -39,37 +31,30 @@ export interface RunningProcess {
  * Starts a process that leads a session and group of its own.
  *
  * @param pipes for stdout and stderr; they belong to this function from the call on. Without them sockets are used.
+ * @param libc without it the start costs a copy of this process.
  * @throws the error of the system, with its `code`, when the program cannot be started.
  */
 export async function startProcess(
   command: Command,
   pipes: readonly [Pipe, Pipe] | undefined,
   listener: ProcessListener,
+  libc?: Libc,
 ): Promise<RunningProcess> {
-  let child: ChildProcess;
+  const exited: Exited = (code, signal) => {
+    ends.close();
+    listener.exited(code, signal);
+  };
+  let child: Child;
   try {
-    child = spawn(command.file, [...command.args], {
-      cwd: command.workingDir,
-      env: command.env,
-      detached: true,
-      stdio: [command.input ? "pipe" : "ignore", pipes?.[0].writeEnd ?? "pipe", pipes?.[1].writeEnd ?? "pipe"],
-    });
+    const started = (libc && pipes && spawnChild(libc, command, pipes, exited)) ?? forkChild(command, pipes, exited);
+    child = started instanceof Promise ? await started : started;
   } catch (error) {
     for (const pipe of pipes ?? []) closePipe(pipe);
     throw error;
   }
-  const { pid } = child;
-  if (pid === undefined) {
-    for (const pipe of pipes ?? []) closePipe(pipe);
-    throw await new Promise<Error>((resolve) => child.once("error", resolve));
-  }
-  child.on("error", () => {}); // of signals sent through the child object, which we never do
-  const ends = new BlockingEnds(pipes?.map(({ writeEnd }) => writeEnd) ?? []);
-  child.on("exit", (code, signal) => {
-    ends.close();
-    listener.exited(code, signal);
-  });
-  const streams = [streamOf(child.stdout, pipes?.[0]), streamOf(child.stderr, pipes?.[1])];
+  const { pid, stdin, sockets } = child;
+  const ends = new BlockingEnds(pipes?.map(({ writeEnd }) => writeEnd) ?? [], libc);
+  const streams = [streamOf(sockets?.[0], pipes?.[0]), streamOf(sockets?.[1], pipes?.[1])];
   let open = streams.length;
   for (const [index, stream] of streams.entries()) {
     const name = index === 0 ? "stdout" : "stderr";
@@ -93,12 +78,12 @@ export async function startProcess(
     abandonOutput() {
       for (const stream of streams) stream.removeAllListeners("data").resume();
     },
-    ...(child.stdin !== null && { input: new ProcessInput(child.stdin) }),
+    ...(stdin !== null && { input: new ProcessInput(stdin) }),
   };
 }
 
-function streamOf(socket: Readable | null, pipe: Pipe | undefined): Readable {
+function streamOf(socket: Readable | null | undefined, pipe: Pipe | undefined): Readable {
   if (pipe !== undefined) return new Socket({ fd: pipe.readEnd, readable: true, writable: false });
-  if (socket === null) throw new Error("the child has no output stream");
+  if (!socket) throw new Error("the child has no output stream");
   return socket;
 }

@@ -1,10 +1,8 @@
 /** Adapter: starts one process on a terminal of its own. */
-import { constants } from "node:os";
-import type { Command, ProcessListener, RunningProcess } from "#runtime/executor/process.ts";
+import { type Command, signalNames } from "#runtime/executor/children.ts";
+import type { ProcessListener, RunningProcess } from "#runtime/executor/process.ts";
 import { ProcessInput } from "#runtime/executor/process-input.ts";
 import type { TerminalSize } from "#runtime/executor-client.ts";
-
-const signalNames = new Map(Object.entries(constants.signals).map(([name, number]) => [number, name]));
 
 /**
  * Starts a process that leads a session and group of its own, whose controlling terminal it gets. What it prints is all stdout.

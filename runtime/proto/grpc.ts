@@ -4,9 +4,9 @@ import { createCodec } from "#runtime/proto/codec.ts";
 import type { Messages } from "#runtime/proto/gen/messages.gen.ts";
 import { schema } from "#runtime/proto/gen/schema.gen.ts";
 
-const codec = createCodec<Messages>(schema);
+export const codec = createCodec<Messages>(schema);
 
-type Name = keyof Messages;
+export type Name = keyof Messages;
 
 /** A method of the generated table, with the names of its messages as literal types. */
 export interface TypedMethod<Request extends Name, Response extends Name> {

@@ -79,6 +79,10 @@ export const adapters: readonly string[] = [
   "runtime/executor/interpreter.ts",
   "runtime/executor/main.ts",
   "runtime/executor/blocking.ts",
+  "runtime/executor/children.ts",
+  "runtime/executor/libc.ts",
+  "runtime/link/direct-channel.ts",
+  "runtime/link/direct-server.ts",
   "runtime/executor/memory/cgroup.ts",
   "runtime/executor/memory/oom.ts",
   "runtime/executor/memory/own-cgroups.ts",
@@ -145,6 +149,7 @@ export const adapters: readonly string[] = [
   "runtime/agent/one-run.ts",
   "files/disk.ts",
   "files/direct-disk.ts",
+  "files/direct-skeletons.ts",
   "cli/system/",
   "cli/mcp/http.ts",
 ];

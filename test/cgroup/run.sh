@@ -8,7 +8,10 @@ work=$(mktemp -d)
 trap "rm -rf $(printf %q "$work")" EXIT
 mkdir -p "$work"/root/{bin,dev,proc,sys,tmp}
 node=$(node -p process.execPath)
-rolldown "$here/container.ts" --platform node --external @lydell/node-pty --file "$work/root/container.mjs" >/dev/null
+rolldown "$here/container.ts" --platform node --external @lydell/node-pty --external koffi --file "$work/root/container.mjs" >/dev/null
+mkdir -p "$work/root/node_modules/@koromix"
+cp -r "$here/../../node_modules/koffi" "$work/root/node_modules"
+cp -r "$here/../../node_modules/@koromix/koffi-linux-x64" "$work/root/node_modules/@koromix"
 cd "$work/root"
 cp "$node" "$(command -v busybox)" bin
 ldd "$node" | grep -o '/[^ ]*' | xargs cp --parents -t .

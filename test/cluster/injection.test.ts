@@ -57,6 +57,7 @@ async function startExecutor(root: string, env: Readonly<Record<string, string>>
   return {
     socket,
     work,
+    log,
     async [Symbol.asyncDispose]() {
       const exit = once(child, "exit");
       // Its first process, with which all of the root end: one that has changed its user does not go with its parent.
@@ -86,6 +87,11 @@ describe.each(["debian", "no-libstdc++", "musl"])("in the root %s", (name) => {
     const results = await runConformance(executor.socket, executor.work);
     expect(results.filter((result) => result.error !== undefined)).toEqual([]);
     expect(results.length).toBeGreaterThan(20);
+  });
+
+  test("it starts programs by the C library that it brings", async () => {
+    await using executor = await startExecutor(root);
+    expect(executor.log).not.toContain("withoutLibc");
   });
 
   test("variables that the image sets reach its programs, whatever they are called, and not our Node", async () => {

@@ -1,5 +1,5 @@
+import type { Frame } from "#runtime/link/frames.ts";
 import { CallFailedError, type FunctionAnswer } from "./call.ts";
-import type { Frame } from "./frames.ts";
 
 /** What says where a body ends, belongs to a connection, or tells callers that the platform speaks. */
 const notTheHandlers =

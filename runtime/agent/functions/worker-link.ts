@@ -1,6 +1,6 @@
+import { encodeFrame, type Frame, FrameReader } from "#runtime/link/frames.ts";
 import { answerHead } from "./answer-head.ts";
 import { CallFailedError, type FunctionAnswer, type FunctionCall } from "./call.ts";
-import { encodeFrame, type Frame, FrameReader } from "./frames.ts";
 import type { Worker, WorkerConnection } from "./worker.ts";
 
 const jsonType = "application/json";

@@ -1,6 +1,6 @@
 /**
- * Messages between the agent and the worker processes of a function: two lengths of 4 bytes (big endian), a head in JSON, and
- * the body as it is.
+ * Messages between the agent and the executor, or the worker processes of a function: two lengths of 4 bytes (big endian), a head
+ * in JSON, and the body as it is.
  */
 
 /** Largest head in bytes. */

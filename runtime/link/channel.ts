@@ -1,0 +1,68 @@
+/** Both ends of the calls of `runtime.proto`, apart from what carries them: gRPC, or frames on a socket (`direct-channel.ts`). */
+import type { status } from "@grpc/grpc-js";
+import type { Messages } from "#runtime/proto/gen/messages.gen.ts";
+import type { services } from "#runtime/proto/gen/schema.gen.ts";
+import type { Name, TypedMethod } from "#runtime/proto/grpc.ts";
+
+/** Why a call failed, in the terms of gRPC. */
+export interface Failure {
+  readonly code: status;
+  readonly details: string;
+}
+
+export type CallError = Error & Failure;
+
+export const callError = (failure: Failure): CallError => Object.assign(new Error(failure.details), failure);
+
+/** The caller's end. It connects by itself, also again; calls without a connection fail at once. All errors are {@link CallError}s. */
+export interface Channel {
+  call<Request extends Name, Response extends Name>(
+    method: TypedMethod<Request, Response>,
+    request: Messages[Request],
+    deadlineMs: number,
+    signal?: AbortSignal,
+  ): Promise<Messages[Response]>;
+  /** Leaving the loop cancels the call. */
+  stream<Request extends Name, Response extends Name>(
+    method: TypedMethod<Request, Response>,
+    request: Messages[Request],
+    signal?: AbortSignal,
+  ): AsyncIterable<Messages[Response]>;
+  /** Ends the connection and all calls. */
+  close(): void;
+}
+
+type Methods = Omit<typeof services.Runtime, "Watch">;
+
+/** The serving end. */
+export interface Service {
+  readonly calls: {
+    readonly [Method in keyof Methods]: (
+      request: Messages[Methods[Method]["request"]],
+    ) => Messages[Methods[Method]["response"]] | Promise<Messages[Methods[Method]["response"]]>;
+  };
+  watch(request: Messages["WatchRequest"], watcher: Watcher): Promise<void>;
+  /** What the caller is told of an error. */
+  failureOf(error: unknown): Failure;
+}
+
+export interface Watcher {
+  /** False: it has enough for now; `drained` tells when it takes more. */
+  write(message: Messages["WatchResponse"]): boolean;
+  drained(): Promise<void>;
+  /** Aborted when the caller is gone. */
+  readonly gone: AbortSignal;
+}
+
+/** The handler of a method, without the types that tie the two together. */
+export type AnyHandler = (request: Messages[Name]) => Messages[Name] | Promise<Messages[Name]>;
+
+export interface Listening {
+  /** Takes no more connections; resolves when the calls under way have ended. */
+  close(): Promise<void>;
+  /** Breaks them. */
+  abort(): void;
+}
+
+/** Where the built-in executor takes calls as frames, by the path of its gRPC socket. */
+export const directPath = (socketPath: string): string => `${socketPath}.d`;

@@ -1,0 +1,97 @@
+/** Adapter: a service for the calls of `direct-channel.ts`. */
+import { once } from "node:events";
+import { createServer, type Socket } from "node:net";
+import { status } from "@grpc/grpc-js";
+import type { AnyHandler, Listening, Service } from "#runtime/link/channel.ts";
+import { carryFrames } from "#runtime/link/frame-socket.ts";
+import { services } from "#runtime/proto/gen/schema.gen.ts";
+import { codec, type Name } from "#runtime/proto/grpc.ts";
+import { messageBytes } from "#runtime/proto/limits.ts";
+
+const { Watch, ...unary } = services.Runtime;
+const methods = new Map(Object.entries(unary).map(([name, method]) => [method.path as unknown, { name, ...method }]));
+
+/** @throws when the path cannot be bound */
+export async function serveDirectly(path: string, service: Service): Promise<Listening> {
+  const connections = new Map<Socket, () => void>();
+  const server = createServer((socket) => {
+    connections.set(socket, attend(socket, service));
+    socket.on("close", () => connections.delete(socket));
+  });
+  await once(server.listen(path), "listening");
+  server.on("error", () => {}); // a connection that could not be accepted is made again
+  return {
+    close() {
+      for (const finish of connections.values()) finish();
+      return new Promise((resolve) => server.close(() => resolve()));
+    },
+    abort() {
+      for (const socket of connections.keys()) socket.destroy();
+    },
+  };
+}
+
+/** Answers the calls of one connection. @returns what ends it as soon as none is under way */
+function attend(socket: Socket, service: Service): () => void {
+  /** By the number of the call: what tells a watch that its caller is gone. */
+  const watches = new Map<unknown, AbortController>();
+  let underWay = 0;
+  let finishing = false;
+  let drained: PromiseWithResolvers<void> | undefined;
+  const send = carryFrames(socket, ({ head: { call, path }, body }) => {
+    if (path === undefined) watches.get(call)?.abort("cancelled");
+    else void answer(call, path, body);
+  });
+  const open = () => {
+    drained?.resolve();
+    drained = undefined;
+  };
+  socket.on("drain", open).on("close", () => {
+    for (const gone of watches.values()) gone.abort("closed");
+    open();
+  });
+
+  async function answer(call: unknown, path: unknown, body: Buffer): Promise<void> {
+    underWay++;
+    try {
+      const method = methods.get(path);
+      if (method !== undefined) {
+        const handle = service.calls[method.name as keyof Service["calls"]] as AnyHandler;
+        const response = codec.encode<Name>(method.response, await handle(codec.decode(method.request, body)));
+        // The caller would take the whole connection for broken.
+        if (response.length > messageBytes) throw new RangeError(`the answer has over ${messageBytes} bytes`);
+        send({ call, code: status.OK }, response);
+      } else if (path === Watch.path) {
+        await watch(call, body);
+        send({ call, code: status.OK });
+      } else send({ call, code: status.UNIMPLEMENTED, details: "there is no such method" });
+    } catch (error) {
+      send({ call, ...service.failureOf(error) });
+    } finally {
+      if (--underWay === 0 && finishing) socket.end();
+    }
+  }
+
+  async function watch(call: unknown, body: Buffer): Promise<void> {
+    const gone = new AbortController();
+    watches.set(call, gone);
+    try {
+      await service.watch(codec.decode(Watch.request, body), {
+        write: (message) => send({ call }, codec.encode(Watch.response, message)),
+        async drained() {
+          if (!socket.writableNeedDrain) return;
+          drained ??= Promise.withResolvers();
+          await drained.promise;
+        },
+        gone: gone.signal,
+      });
+    } finally {
+      watches.delete(call);
+    }
+  }
+
+  return () => {
+    finishing = true;
+    if (underWay === 0) socket.end();
+  };
+}

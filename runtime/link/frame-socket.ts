@@ -1,0 +1,29 @@
+/** A socket that carries frames. */
+import type { Duplex } from "node:stream";
+import { encodeFrame, type Frame, FrameReader } from "#runtime/link/frames.ts";
+import { messageBytes } from "#runtime/proto/limits.ts";
+
+/** @returns false when the socket has enough for now */
+export type Send = (head: object, body?: Uint8Array) => boolean;
+
+/** What is no frame, or what `receive` throws for, ends the connection. Frames that are sent in one go leave in one write. */
+export function carryFrames(socket: Duplex, receive: (frame: Frame) => void): Send {
+  const reader = new FrameReader(messageBytes);
+  socket.on("error", () => {}); // `close` follows
+  socket.on("data", (bytes: Buffer) => {
+    try {
+      for (const frame of reader.push(bytes)) receive(frame);
+    } catch {
+      socket.destroy();
+    }
+  });
+  const flush = () => socket.uncork();
+  return (head, body) => {
+    if (!socket.writable) return true;
+    if (socket.writableCorked === 0) {
+      socket.cork();
+      process.nextTick(flush);
+    }
+    return socket.write(encodeFrame(head, body));
+  };
+}

@@ -1,0 +1,155 @@
+/** The executor's port over a channel to its server. */
+import { status } from "@grpc/grpc-js";
+import {
+  AttemptOverError,
+  BootIdChangedError,
+  type ExecuteRequest,
+  type ExecutionEvent,
+  type ExecutionId,
+  ExecutionNotFoundError,
+  type ExecutionSummary,
+  type ExecutorClient,
+  type ExecutorHealth,
+  ExecutorUnavailableError,
+  type InputRequest,
+  InvalidExecuteRequestError,
+  type KillCause,
+  StillRunningError,
+} from "#runtime/executor-client.ts";
+import type { CallError, Channel } from "#runtime/link/channel.ts";
+import { eventFromWire, idToWire, killCauseToWire, requestToWire, summaryFromWire } from "#runtime/proto/convert.ts";
+import { services } from "#runtime/proto/gen/schema.gen.ts";
+import { acknowledgeEveryBytes, eventCost } from "#runtime/proto/limits.ts";
+import { fromMicros } from "#runtime/proto/time.ts";
+
+const { Execute, Watch, Acknowledge, List, Cancel, Forget, Input, Health } = services.Runtime;
+
+/** A local call takes about a millisecond; these are for an executor that hangs. */
+const healthDeadlineMs = 2_000;
+const callDeadlineMs = 10_000;
+/** A program may leave its input unread for as long as it likes; a call that is cut is repeated. */
+const inputDeadlineMs = 30_000;
+/** On top of the grace: the kernel may take long to tear down a large process. */
+const killDeadlineMs = 20_000;
+
+/** Finds its own way back when the executor restarts; each call in between fails at once as unavailable. */
+export class RemoteExecutor implements ExecutorClient {
+  readonly #channel: Channel;
+
+  constructor(channel: Channel) {
+    this.#channel = channel;
+  }
+
+  /** Ends the connection and all calls. */
+  close(): void {
+    this.#channel.close();
+  }
+
+  async health(signal?: AbortSignal): Promise<ExecutorHealth> {
+    const { bootTimeMicros, ...rest } = await this.#channel
+      .call(Health, {}, healthDeadlineMs, signal)
+      .catch(unavailable);
+    return { ...rest, bootTime: fromMicros(bootTimeMicros) };
+  }
+
+  async execute(request: ExecuteRequest): Promise<{ readonly alreadyRunning: boolean }> {
+    return await this.#channel.call(Execute, requestToWire(request), callDeadlineMs).catch((error: CallError) => {
+      switch (error.code) {
+        case status.FAILED_PRECONDITION:
+          throw new BootIdChangedError(request.bootId, { cause: error });
+        case status.ALREADY_EXISTS:
+          throw new AttemptOverError(request, { cause: error });
+        case status.INVALID_ARGUMENT:
+        case status.RESOURCE_EXHAUSTED: // the message is larger than either side takes
+          throw new InvalidExecuteRequestError(error.details, { cause: error });
+        default:
+          return unavailable(error);
+      }
+    });
+  }
+
+  async watch(
+    id: ExecutionId,
+    fromSeq: number,
+    onEvent: (event: ExecutionEvent) => void | Promise<void>,
+    signal?: AbortSignal,
+    taken?: () => number,
+  ): Promise<void> {
+    if (signal?.aborted) return;
+    const acknowledge = this.#acknowledger(id);
+    let complete = false;
+    let failed: { readonly error: unknown } | undefined;
+    try {
+      // Reading the stream only between events is what carries back-pressure to the program.
+      for await (const message of this.#channel.stream(Watch, { ...idToWire(id), fromSeq }, signal)) {
+        for (const wire of message.events) {
+          if (signal?.aborted) return;
+          const event = eventFromWire(wire);
+          try {
+            await onEvent(event);
+          } catch (error) {
+            failed = { error };
+            throw error;
+          }
+          acknowledge(event, taken?.() ?? event.seq);
+          complete ||= event.kind === "exited";
+        }
+      }
+      if (!complete && !signal?.aborted)
+        throw new ExecutorUnavailableError("the stream ended before the execution did");
+    } catch (error) {
+      if (failed !== undefined) throw failed.error;
+      if (complete || signal?.aborted) return;
+      if ((error as CallError).code === status.NOT_FOUND) throw new ExecutionNotFoundError(id, { cause: error });
+      unavailable(error);
+    }
+  }
+
+  async acknowledge(id: ExecutionId, seq: number): Promise<void> {
+    await this.#channel.call(Acknowledge, { ...idToWire(id), seq }, callDeadlineMs).catch(unavailable);
+  }
+
+  async list(): Promise<readonly ExecutionSummary[]> {
+    const { executions } = await this.#channel.call(List, {}, callDeadlineMs).catch(unavailable);
+    return executions.map(summaryFromWire);
+  }
+
+  async cancel(id: ExecutionId, graceMs: number, cause: KillCause = "cancelled"): Promise<void> {
+    const request = { ...idToWire(id), graceMilliseconds: Math.ceil(graceMs), cause: killCauseToWire(cause) };
+    await this.#channel.call(Cancel, request, graceMs + killDeadlineMs).catch(unavailable);
+  }
+
+  async input({ offset, data, end = false, terminal, ...id }: InputRequest): Promise<number> {
+    const request = { ...idToWire(id), offset, data, end, terminal };
+    const answer = await this.#channel.call(Input, request, inputDeadlineMs).catch((error: CallError) => {
+      if (error.code === status.NOT_FOUND) throw new ExecutionNotFoundError(id, { cause: error });
+      return unavailable(error);
+    });
+    return answer.offset;
+  }
+
+  async forget(id: ExecutionId): Promise<void> {
+    await this.#channel.call(Forget, idToWire(id), callDeadlineMs).catch((error: CallError) => {
+      if (error.code === status.FAILED_PRECONDITION) throw new StillRunningError(id, { cause: error });
+      return unavailable(error);
+    });
+  }
+
+  /** Tells the executor now and then what it need not keep. A lost acknowledgement is made good by the next one. */
+  #acknowledger(id: ExecutionId): (event: ExecutionEvent, taken: number) => void {
+    let cost = 0;
+    return (event, taken) => {
+      cost += eventCost(event);
+      if (cost < acknowledgeEveryBytes) return;
+      cost = 0;
+      this.acknowledge(id, taken).catch(() => {});
+    };
+  }
+}
+
+/** Everything that is not an answer of the contract. */
+function unavailable(error: unknown): never {
+  if (error instanceof ExecutorUnavailableError) throw error;
+  const details = (error as CallError).details ?? (error instanceof Error ? error.message : String(error));
+  throw new ExecutorUnavailableError(`the executor gave no answer: ${details}`, { cause: error });
+}
