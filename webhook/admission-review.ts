@@ -137,6 +137,15 @@ export function answerTo({ uid, review }: Question, verdict: Verdict): string {
   return JSON.stringify({ apiVersion, kind: "AdmissionReview", response });
 }
 
+/** The answer that admits, with these operations of a JSON Patch. */
+export function patchingAnswer({ uid }: Question, patch: readonly object[]): string {
+  const change = patch.length > 0 && {
+    patchType: "JSONPatch",
+    patch: Buffer.from(JSON.stringify(patch)).toString("base64"),
+  };
+  return JSON.stringify({ apiVersion, kind: "AdmissionReview", response: { uid, allowed: true, ...change } });
+}
+
 function warningsOf(verdict: Verdict): { warnings?: readonly string[] } {
   if (verdict.kind !== "admitted" || verdict.warnings.length === 0) return {};
   return {

@@ -65,6 +65,9 @@ webhook:
   # What happens to Runs, Runtimes and workspaces while no replica answers: Fail or Ignore. Runs that use a workspace are
   # always refused then, workflows never: the controller checks them again.
   failurePolicy: Fail
+  # Takes metadata.managedFields from new Runs, but for those of a server-side apply: their writes then cost the API server a quarter
+  # less. false keeps the record of who wrote which field. Default: true, but false with clientCAConfigMap.
+  trimRuns: null
   # A ConfigMap with ca.crt, the authority of the certificate by which the API server is to prove itself; nobody else is answered
   # then. The API server has to be told first: docs/install.md. Empty: whoever reaches the webhook is answered.
   clientCAConfigMap: ""

@@ -110,7 +110,7 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
       return { status: 404, body: `not found; there are ${Object.keys(routes).join(", ")}\n` };
     }
     const gone = new AbortController();
-    response.on("close", () => gone.abort());
+    response.on("close", () => gone.abort("closed")); // without a reason it would build an exception each time
     const share = room.open();
     response.on("close", share.free);
     const body = await readBody(request, maxBodyBytes, share);

@@ -159,7 +159,7 @@ test("the certificates of webhook and run-extension-api are of one authority, ma
     object?.type === "kubernetes.io/tls" ? (object.data["ca.crt"] ?? object.data["tls.crt"]) : undefined,
   ]);
   const found = bundles.filter((bundle) => bundle !== undefined);
-  expect(found.length).toBe(9);
+  expect(found.length).toBe(10);
   expect(new Set(found).size).toBe(1);
   const authority = new X509Certificate(Buffer.from(found[0], "base64"));
   for (const component of ["webhook", "run-extension-api"]) {
@@ -361,4 +361,15 @@ test("cert-manager is demanded before anything is changed where the cluster does
   expect(refused.code).toBe(1);
   expect(refused.stderr).toMatch(/no matches for kind "(Certificate|Issuer)" in version "cert-manager.io\/v1"/);
   expect(refused.stderr).toContain("ensure CRDs are installed first");
+});
+
+test.each([
+  [{}, true],
+  [{ trimRuns: false }, false],
+  [{ clientCAConfigMap: "ca" }, false],
+  [{ clientCAConfigMap: "ca", trimRuns: true }, true],
+])("with the values %j of the webhook, Runs are trimmed: %s", async (webhook, isTrimmed) => {
+  const { code, stdout } = await render("kruntimes", { webhook });
+  expect(code).toBe(0);
+  expect(stdout.includes("kind: MutatingWebhookConfiguration")).toBe(isTrimmed);
 });

@@ -53,3 +53,23 @@ test("what is wrong with a Run is told by kubectl field by field, before it is s
   const refused = await attempt("kubectl", ["create", "-f", "-"], { input: JSON.stringify(absent) });
   expect(refused.stderr).toContain("there is no PersistentWorkspace nowhere");
 });
+
+test("a Run has no managedFields, unless it is applied at the server, at its creation or later", async () => {
+  const client = adminClient();
+  await using namespace = await testNamespace("trimmed");
+  await readyRuntime(client, bashRuntime(namespace.name));
+  const shown = ["--show-managed-fields", "-o", "json"];
+  async function write(verb: readonly string[], name: string, labels: object = {}) {
+    const run = bashRun(namespace.name, name, "true");
+    const input = JSON.stringify({ ...run, metadata: { ...run.metadata, labels } });
+    return JSON.parse(await kubectl([...verb, "-f", "-", ...shown], { input }));
+  }
+  const apply = ["apply", "--server-side"];
+  await finished(client, await write(["create"], "created"));
+  const ended = JSON.parse(await kubectl(["get", "run", "created", "-n", namespace.name, ...shown]));
+  expect(ended.metadata).not.toHaveProperty("managedFields");
+  for (const name of ["created", "applied"]) {
+    expect((await write(apply, name, { a: "1", b: "1" })).metadata.labels).toEqual({ a: "1", b: "1" });
+    expect((await write(apply, name, { a: "2" })).metadata.labels).toEqual({ a: "2" });
+  }
+});

@@ -62,7 +62,7 @@ test("an uninstall takes everything but the kinds and the objects of users, and 
   await finished(client, run);
   await helm(["uninstall", release, "-n", platformNamespace, "--wait"]);
   const kinds =
-    "validatingadmissionpolicies,validatingadmissionpolicybindings,validatingwebhookconfigurations,clusterroles,clusterrolebindings,apiservices";
+    "validatingadmissionpolicies,validatingadmissionpolicybindings,validatingwebhookconfigurations,mutatingwebhookconfigurations,clusterroles,clusterrolebindings,apiservices";
   const left = await kubectl(["get", kinds, "-o", "name"]);
   expect(left.split("\n").filter((line) => line.includes(release) || line.includes("logs.kruntimes"))).toEqual([]);
   expect((await client.of(runs).get(run.metadata)).metadata.uid).toBe(run.metadata.uid);

@@ -68,7 +68,7 @@ test("an uninstall with the data leaves nothing; then GitOps: templates with exi
   await uninstall();
   await kubectl(["delete", "crd", "-l", "app.kubernetes.io/part-of=kruntimes"]);
   const kinds =
-    "crd,apiservices,clusterroles,clusterrolebindings,flowschemas,validatingadmissionpolicies,validatingwebhookconfigurations";
+    "crd,apiservices,clusterroles,clusterrolebindings,flowschemas,validatingadmissionpolicies,validatingwebhookconfigurations,mutatingwebhookconfigurations";
   await expect.poll(() => kubectl(["get", kinds, "-o", "name"]), patiently).not.toContain("kruntimes");
 
   await apply(pairs.map((pair, n) => ({ ...pair, metadata: { name: `own-${n}`, namespace: platformNamespace } })));

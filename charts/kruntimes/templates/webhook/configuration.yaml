@@ -74,4 +74,34 @@ webhooks:
     matchConditions:
       {{- toYaml .matchConditions | nindent 6 }}
 {{- end }}
+{{- /* An API server is told of its certificate for mutating webhooks apart from that for validating ones. */}}
+{{- if ternary (not .Values.webhook.clientCAConfigMap) .Values.webhook.trimRuns (kindIs "invalid" .Values.webhook.trimRuns) }}
+{{- $_ := set $service "path" "/trim" }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- $labels | nindent 4 }}
+  {{- if eq $source "cert-manager" }}
+  annotations:
+    cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/{{ $name }}-webhook
+  {{- end }}
+webhooks:
+  # Nothing but speed depends on it.
+  - name: trim-runs.kruntimes.io
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    timeoutSeconds: 1
+    failurePolicy: Ignore
+    clientConfig:
+      {{- toYaml $client | nindent 6 }}
+    rules:
+      - apiGroups: [kruntimes.io]
+        apiVersions: [v1alpha1]
+        scope: Namespaced
+        operations: [CREATE]
+        resources: [runs]
+{{- end }}
 {{- end }}

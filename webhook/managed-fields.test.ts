@@ -1,0 +1,36 @@
+import { expect, test } from "vitest";
+import { trim } from "./managed-fields.ts";
+
+const written = { manager: "kubectl-create", operation: "Update" };
+const applied = { manager: "kubectl", operation: "Apply" };
+
+function ask(metadata: unknown, { kind = "Run", operation = "CREATE" } = {}) {
+  const object = { metadata };
+  const request = { uid: "u", kind: { group: "kruntimes.io", kind }, operation, object, oldObject: object };
+  const { status, body } = trim({
+    body: JSON.stringify({ apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview", request }),
+  });
+  expect(status).toBe(200);
+  return JSON.parse(body).response;
+}
+
+test("a new Run loses the record of who wrote its fields, and nothing else", () => {
+  const { patch, ...rest } = ask({ managedFields: [written] });
+  expect(rest).toEqual({ uid: "u", allowed: true, patchType: "JSONPatch" });
+  expect(JSON.parse(atob(patch))).toEqual([{ op: "remove", path: "/metadata/managedFields" }]);
+});
+
+test.each([
+  ["a Run of a server-side apply", { managedFields: [written, applied] }, {}],
+  ["a Run without that record, whose removal would fail the creation", {}, {}],
+  ["a Run without metadata", null, {}],
+  ["a Run with something else in its place", { managedFields: [null] }, {}],
+  ["a change of a Run", { managedFields: [written] }, { operation: "UPDATE" }],
+  ["another kind", { managedFields: [written] }, { kind: "Runtime" }],
+])("%s is admitted as it is", (_, metadata, asked) => {
+  expect(ask(metadata, asked)).toEqual({ uid: "u", allowed: true });
+});
+
+test("what is no review is told so", () => {
+  expect(trim({ body: "{" })).toEqual({ status: 400, body: "the body is no JSON\n" });
+});
