@@ -13,6 +13,9 @@ export const logPath = (namespace: string, name: string) =>
 /** Media type of a stream: one JSON value a line. */
 export const streamType = "application/x-ndjson";
 
+/** Who accepts this gets a {@link LogGroup} for lines that were printed together. Servers that do not know it send items. */
+export const groupedStreamType = `${streamType}; grouped=true`;
+
 /** The cursor before the first record of any Run: the whole log from its beginning. */
 export const startCursor = "start";
 
@@ -35,6 +38,34 @@ export interface LogItem {
   readonly status?: ApiStatus;
   /** Opaque; passed back, it continues after this record. Present when the log is followed. */
   readonly cursor?: string;
+}
+
+/**
+ * Whole lines of text that follow each other in one stream, in place of an item for each: beside a line of 100 bytes, head and cursor
+ * are two thirds of an item.
+ */
+export interface LogGroup extends Pick<LogItem, "attempt" | "time" | "stream"> {
+  /** Of the first. */
+  readonly seq: number;
+  readonly messages: readonly string[];
+  /** Bytes of the stream before the first. */
+  readonly offset: number;
+  /** The cursor of each but the last is these three, with its `seq` and the bytes of the stream up to its newline between them. */
+  readonly within: readonly [string, string, string];
+  /** Of the last. */
+  readonly cursor: string;
+}
+
+/** The items that a group stands for. */
+export function itemsIn({ attempt, seq: first, time, stream, messages, offset, within, cursor }: LogGroup): LogItem[] {
+  const [before, between, after] = within;
+  let end = offset;
+  return messages.map((message, index) => {
+    const seq = first + index;
+    end += Buffer.byteLength(message) + 1;
+    const own = index === messages.length - 1 ? cursor : `${before}${seq}${between}${end}${after}`;
+    return { attempt, seq, time, stream, message, cursor: own };
+  });
 }
 
 /** Answer to a request that does not follow. */

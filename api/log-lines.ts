@@ -35,10 +35,13 @@ class Batch {
     if (first === undefined || record.seq !== first.seq + this.#count || !isShareable(record)) return false;
     if (record.time !== first.time || record.stream !== first.stream) return false;
     if (record.run !== first.run || record.attempt !== first.attempt) return false;
+    if (record.message.length > this.#room) return false;
     const json = JSON.stringify(record.message);
-    const bytes = Buffer.byteLength(json) + 1;
+    const own = Buffer.byteLength(record.message);
+    // With its comma. All that JSON adds is ASCII.
+    const bytes = own + json.length - record.message.length + 1;
     // What was masked is as long as its mask in the line, but not in the stream: its record tells its own end.
-    if (bytes > this.#room || record.end !== this.#end + Buffer.byteLength(record.message) + 1) return false;
+    if (bytes > this.#room || record.end !== this.#end + own + 1) return false;
     this.#messages += `,${json}`;
     this.#count++;
     this.#room -= bytes;

@@ -82,6 +82,9 @@ export function recordBytes(record: LogRecord): Uint8Array {
 
 /** Message and encoding for raw bytes: text when they are valid UTF-8, otherwise base64. */
 export function encodeMessage(bytes: Uint8Array): { readonly message: string; readonly encoding?: "base64" } {
+  // The strict decoder costs several times as much for a short line; without a replacement character nothing was wrong.
+  const message = bytes instanceof Buffer ? bytes.toString() : undefined;
+  if (message !== undefined && !message.includes("\uFFFD")) return { message };
   try {
     return { message: utf8.decode(bytes) };
   } catch {

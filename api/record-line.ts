@@ -18,6 +18,8 @@ export class RecordLine {
   readonly members: string;
   /** Bytes that the Run wrote: the message and, unless the line goes on, its newline. */
   readonly bytes: number;
+  /** More than 1 from {@link RecordLine.together} only: then `seq` and `end` are of the last record, and `members` has `messages`. */
+  count = 1;
 
   // biome-ignore lint/complexity/useMaxParams: made for every line of a log, where an object of options would be one more
   private constructor(head: Head, seq: number, members: string, bytes: number, end: number | undefined, last: boolean) {
@@ -43,6 +45,26 @@ export class RecordLine {
     if (scan.pass(',"messages":[')) return RecordLine.#readShared(scan, head);
     const record = RecordLine.#readAlone(scan, head);
     return record === undefined ? [] : [record];
+  }
+
+  /** All records of a shared line as one, with nothing made for each of them; undefined for any other line. */
+  static together(line: string): RecordLine | undefined {
+    const scan = new Scan(line);
+    const head = headOf(scan);
+    if (head === undefined || !scan.pass(',"messages":[')) return undefined;
+    const start = scan.at;
+    let count = 0;
+    do {
+      if (!scan.passString()) return undefined;
+      count++;
+    } while (scan.pass(","));
+    // Less two quotes for each and the commas between, and with their newlines.
+    const bytes = textBytes(scan.from(start)) - 2 * count + 1;
+    if (count === 1 || !scan.pass("]")) return undefined;
+    const members = scan.from(head.membersAt);
+    const end = scan.number(',"end":');
+    if (end < bytes || !scan.pass("}") || !scan.isAtLineEnd) return undefined;
+    return Object.assign(new RecordLine(head, head.seq + count - 1, members, bytes, end, false), { count });
   }
 
   static #readAlone(scan: Scan, head: Head): RecordLine | undefined {
@@ -181,16 +203,20 @@ class Scan {
 
   /** @returns what is between the quotes of a JSON string, as it is written; undefined when there is none */
   string(): string | undefined {
-    if (!this.pass('"')) return undefined;
     const start = this.at;
-    for (let end = this.#line.indexOf('"', start); end >= 0; end = this.#line.indexOf('"', end + 1)) {
+    return this.passString() ? this.#line.slice(start + 1, this.at - 1) : undefined;
+  }
+
+  passString(): boolean {
+    if (!this.pass('"')) return false;
+    for (let end = this.#line.indexOf('"', this.at); end >= 0; end = this.#line.indexOf('"', end + 1)) {
       let escapes = 0;
       while (this.#line.charCodeAt(end - 1 - escapes) === backslash) escapes++;
       if (escapes % 2 === 1) continue;
       this.at = end + 1;
-      return this.#line.slice(start, end);
+      return true;
     }
-    return undefined;
+    return false;
   }
 
   get isAtLineEnd(): boolean {

@@ -1,5 +1,6 @@
 import { type Dispatcher, Pool } from "undici";
 import { type CallLimit, callLimit } from "#kube/call-limit.ts";
+import { gathered } from "#kube/gathered.ts";
 import { statusError } from "#kube/http-status.ts";
 import { jsonLines } from "#kube/json-lines.ts";
 import { type Clock, type Logger, type Random, sleep } from "#kube/ports.ts";
@@ -229,7 +230,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
 
     stream: <T>(request: ApiRequest) => open(request, (body) => jsonLines<T>(body, maxLineBytes)),
 
-    streamBytes: (request) => open(request, pieces),
+    streamBytes: (request) => open(request, gathered),
 
     async openSocket(request: SocketRequest): Promise<MessageSocket> {
       const limit = callLimit({ method: "GET", ...request }, clock, closing.signal);
@@ -287,10 +288,6 @@ async function readText(response: Dispatcher.ResponseData, maxBytes: number): Pr
     parts.push(part);
   }
   return { text: Buffer.concat(parts).toString("utf8"), bytes };
-}
-
-async function* pieces(body: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  yield* body;
 }
 
 /** The body as JSON; as text when the caller asked for something else and got text (logs). */

@@ -81,7 +81,7 @@ export function createFront(options: FrontOptions): HttpHandler {
     const { body, contentType } = readRequest(request, undefined);
     const asked = { method: verbMethod(request.method), path, query, signal, contentType };
     if (isTrue(query.follow)) {
-      const batches = await extension.lines(asked);
+      const batches = await extension.lines({ ...asked, accept: request.headers.accept ?? "*/*" });
       const headers = { "content-type": "application/x-ndjson" };
       return { code: 200, headers, body: gather(lines(batches, (batch) => `${batch.join("\n")}\n`)) };
     }

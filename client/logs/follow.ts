@@ -1,4 +1,4 @@
-import type { LogItem, LogSnapshot } from "#api/log-api.ts";
+import { itemsIn, type LogGroup, type LogItem, type LogSnapshot } from "#api/log-api.ts";
 import { backoff } from "#kube/backoff.ts";
 import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
@@ -19,20 +19,20 @@ export interface FollowDeps {
 
 /** What is there of a log that is followed: records, and where it goes on, if need be as a stream that was opened there. */
 export interface Beginning extends LogSnapshot {
-  readonly stream?: AsyncIterable<LogItem>;
+  readonly stream?: AsyncIterable<LogItem | LogGroup>;
 }
 
 /**
  * Hands on the records of a snapshot, then those of a stream from its cursor; a stream that breaks, or a service that is away
- * for a while, is asked again after the last record that came.
+ * for a while, is asked again after the last record that came. In batches.
  */
 export async function* followFrom(
   first: Beginning,
-  open: (cursor: string) => Promise<AsyncIterable<LogItem>>,
+  open: (cursor: string) => Promise<AsyncIterable<LogItem | LogGroup>>,
   deps: FollowDeps,
   signal: AbortSignal | undefined,
-): AsyncGenerator<LogItem> {
-  yield* first.items;
+): AsyncGenerator<readonly LogItem[]> {
+  yield first.items;
   const { clock, random } = deps;
   let { cursor, stream: opened } = first;
   let failures = 0;
@@ -42,12 +42,12 @@ export async function* followFrom(
       const stream = opened ?? (await open(cursor));
       opened = undefined;
       heard = clock.monotonic();
-      for await (const item of stream) {
-        if (item.status !== undefined) throw new StatusError(item.status);
+      for await (const line of stream) {
+        if ("status" in line && line.status !== undefined) throw new StatusError(line.status);
         // Only now: a stream that breaks as soon as it is open is a failure like any other.
         failures = 0;
-        cursor = item.cursor ?? cursor;
-        yield item;
+        cursor = line.cursor ?? cursor;
+        yield "messages" in line ? itemsIn(line) : [line];
         heard = clock.monotonic();
       }
       return;

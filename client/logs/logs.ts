@@ -1,5 +1,6 @@
-import { type LogItem, type LogSnapshot, logPath, streamType } from "#api/log-api.ts";
+import { groupedStreamType, type LogGroup, type LogItem, type LogSnapshot, logPath } from "#api/log-api.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
+import { flatten } from "./flatten.ts";
 import { type FollowDeps, followFrom } from "./follow.ts";
 
 export type { LogItem, LogSnapshot };
@@ -56,14 +57,16 @@ export function createLogs(deps: LogsDeps): Logs {
       return {
         async stream(signal) {
           const open = (cursor: string) =>
-            deps.transport.stream<LogItem>(requestOf(path, { ...options, cursor }, signal, streamType));
+            deps.transport.stream<LogItem | LogGroup>(
+              requestOf(path, { ...options, cursor }, signal, groupedStreamType),
+            );
           const { cursor } = options;
           if (options.follow && cursor !== undefined) {
-            return followFrom({ items: [], cursor, stream: await open(cursor) }, open, deps, signal);
+            return flatten(followFrom({ items: [], cursor, stream: await open(cursor) }, open, deps, signal), signal);
           }
           const first = await snapshot({}, signal);
           // The place of the snapshot is where a stream goes on that breaks before anything came.
-          if (options.follow) return followFrom(first, open, deps, signal);
+          if (options.follow) return flatten(followFrom(first, open, deps, signal), signal);
           return options.cursor === undefined
             ? items(first)
             : allPages(first, (cursor) => snapshot({ cursor }, signal));

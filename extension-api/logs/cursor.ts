@@ -1,6 +1,7 @@
 import { hash8 } from "#api/hash.ts";
-import { startCursor } from "#api/log-api.ts";
-import type { StreamEnds } from "#api/log-repeats.ts";
+import { type LogGroup, startCursor } from "#api/log-api.ts";
+import type { LogStream } from "#api/log-record.ts";
+import { nothingDelivered, type StreamEnds } from "#api/log-repeats.ts";
 import { badRequest, expired } from "./errors.ts";
 import type { Position } from "./ports.ts";
 
@@ -37,6 +38,17 @@ export function encodeCursor(run: string, place: Place): string {
   if (attempt === 1 && seq === 0 && at === undefined) return startCursor;
   const base = `1-${run}-${attempt}-${seq}${ends === undefined ? "" : `~${ends.stdout}~${ends.stderr}`}`;
   return at === undefined ? base : `${base}-${at.pod}-${at.position}`;
+}
+
+/** What {@link encodeCursor} writes around `seq` and the end of that stream, for places that differ from this one in nothing else. */
+export function cursorParts(
+  run: string,
+  { attempt, at, ends = nothingDelivered }: Place,
+  stream: LogStream,
+): LogGroup["within"] {
+  const before = `1-${run}-${attempt}-`;
+  const after = at === undefined ? "" : `-${at.pod}-${at.position}`;
+  return stream === "stdout" ? [before, "~", `~${ends.stderr}${after}`] : [before, `~${ends.stdout}~`, after];
 }
 
 /**

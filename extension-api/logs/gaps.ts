@@ -11,13 +11,13 @@ export class Gaps {
     this.#seq = seq;
   }
 
-  /** Takes the next record; says how many are missing before it. */
-  before({ attempt, seq }: Pick<LogRecord, "attempt" | "seq">): number {
+  /** Takes the next record, or the last of so many; says how many are missing before it. */
+  before({ attempt, seq, count = 1 }: Pick<LogRecord, "attempt" | "seq"> & { readonly count?: number }): number {
     const last = attempt === this.#attempt ? this.#seq : 0;
     this.#attempt = attempt;
     this.#seq = seq;
     // An agent that was started again counts from 1 again.
-    return last === undefined || seq <= last ? 0 : seq - last - 1;
+    return last === undefined ? 0 : Math.max(0, seq - count - last);
   }
 }
 

@@ -15,6 +15,9 @@ export const itemFrom = (members: ItemMembers): LogItem => JSON.parse(`{${member
 /** An item of a stream: a JSON text in one line. */
 export const withCursor = (members: ItemMembers, cursor: string): string => `{${members},"cursor":"${cursor}"}`;
 
+/** Such lines, without their ends. `records` is more than their number where some are groups. */
+export type Lines = readonly string[] & { readonly records?: number };
+
 /** A snapshot's body is not larger than this, in bytes of JSON (specification: 1 MiB). */
 export const maxSnapshotBytes = 1024 * 1024;
 

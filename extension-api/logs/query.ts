@@ -14,14 +14,19 @@ export interface LogQuery {
   readonly attempt: number | undefined;
   /** Only records of this time (milliseconds since the epoch) and later. */
   readonly sinceMs: number | undefined;
+  /** Who follows takes groups of records. */
+  readonly grouped?: boolean;
 }
 
 const known = ["follow", "tailLines", "cursor", "attempt", "sinceTime"];
 
 type Query = Readonly<Record<string, string | undefined>>;
 
-/** @throws StatusError 400 that says what to write instead. */
-export function parseLogQuery(query: Query): LogQuery {
+/**
+ * @param accept the header of that name
+ * @throws StatusError 400 that says what to write instead.
+ */
+export function parseLogQuery(query: Query, accept?: string): LogQuery {
   const unknown = Object.keys(query).find((name) => !known.includes(name));
   if (unknown !== undefined) {
     throw badRequest(`unknown query parameter ${JSON.stringify(unknown)}; there are ${known.join(", ")}`);
@@ -33,6 +38,7 @@ export function parseLogQuery(query: Query): LogQuery {
     cursor,
     attempt: query.attempt === undefined ? undefined : count("attempt", query.attempt),
     sinceMs: sinceOf(query.sinceTime),
+    ...(isFollow(query) && /;\s*grouped=true\b/i.test(accept ?? "") && { grouped: true }),
   };
 }
 

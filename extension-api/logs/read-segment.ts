@@ -10,19 +10,22 @@ export interface Entry {
   /** What of the record was not delivered before; undefined when it only repeats. */
   readonly fresh: RecordLine | undefined;
   readonly place: Place;
+  /** Of several records together: the place before their line. */
+  readonly before?: Place;
 }
 
 /**
  * Reads the records of a segment, in batches, from a place to the end there is now, or to where an attempt begins that the
  * segment does not have. Returns the place it has come to.
- * @param oldestMs nothing of the segment is older (milliseconds since the epoch)
+ * @param how.oldestMs nothing of the segment is older (milliseconds since the epoch)
+ * @param how.grouped records that share a line are one entry, unless some of them were delivered before
  */
 export async function* readSegment(
   log: AgentLog,
   run: string,
   segment: Segment,
   start: Place,
-  oldestMs: number,
+  { oldestMs, grouped }: { readonly oldestMs: number; readonly grouped: boolean },
 ): AsyncGenerator<readonly Entry[], Place> {
   const pod = podKey(log.podUid);
   const position = positionIn(log.podUid, start);
@@ -38,6 +41,16 @@ export async function* readSegment(
     const entries: Entry[] = [];
     let beyond = false;
     for (const line of lines) {
+      const group = grouped && !isSeeking ? RecordLine.together(line.text) : undefined;
+      if (group?.attempt === attempt && attempt <= segment.to && isWhollyFresh(group, ends)) {
+        reached = line.begin ?? reached;
+        const before = place();
+        reached = line.end;
+        seq = group.seq;
+        ends = endsWith(group, ends);
+        entries.push({ record: group, fresh: group, place: place(), before });
+        continue;
+      }
       const records = RecordLine.read(line.text);
       beyond = (records[0]?.attempt ?? 0) > segment.to;
       if (beyond) break;
@@ -155,6 +168,9 @@ class Known {
     return fresh === record ? line : fresh && RecordLine.of(fresh);
   }
 }
+
+const isWhollyFresh = ({ stream, end = 0, bytes }: RecordLine, ends: StreamEnds): boolean =>
+  stream !== "system" && end - bytes >= ends[stream];
 
 /** What of a record comes after everything that was delivered. */
 function freshOf(line: RecordLine, ends: StreamEnds): RecordLine | undefined {

@@ -26,6 +26,8 @@ export interface ReaderDeps extends LogSources {
 export interface Delivery {
   readonly item: ItemMembers;
   readonly place: Place;
+  /** Of an item that is several records. */
+  readonly group?: { readonly records: RecordLine; readonly before: Place };
 }
 
 /**
@@ -37,6 +39,7 @@ export class RunLogReader {
   readonly #view: RunView;
   readonly #sinceMs: number;
   readonly #follows: boolean;
+  readonly #grouped: boolean;
   readonly #signal: AbortSignal;
   readonly #wakeup = new Wakeup();
   #place: Place = start;
@@ -45,11 +48,17 @@ export class RunLogReader {
   #ended = 0;
   #open: { readonly pod: string; readonly follows: boolean; readonly log: AgentLog; readonly stop: Cancel } | undefined;
 
-  constructor(deps: ReaderDeps, view: RunView, query: Pick<LogQuery, "follow" | "sinceMs">, signal: AbortSignal) {
+  constructor(
+    deps: ReaderDeps,
+    view: RunView,
+    query: Pick<LogQuery, "follow" | "sinceMs" | "grouped">,
+    signal: AbortSignal,
+  ) {
     this.#deps = deps;
     this.#view = view;
     this.#sinceMs = query.sinceMs ?? Number.NEGATIVE_INFINITY;
     this.#follows = query.follow;
+    this.#grouped = query.grouped ?? false;
     this.#signal = signal;
     signal.addEventListener("abort", this.#wakeup.wake, { once: true });
   }
@@ -246,7 +255,8 @@ export class RunLogReader {
       return;
     }
     if (!this.#view.isOpen(segment)) await log.settle();
-    const batches = readSegment(log, this.#view.uid, segment, this.#place, this.#view.oldestOf(segment));
+    const how = { oldestMs: this.#view.oldestOf(segment), grouped: this.#grouped };
+    const batches = readSegment(log, this.#view.uid, segment, this.#place, how);
     try {
       for (;;) {
         const next = await batches.next();
@@ -293,12 +303,14 @@ export class RunLogReader {
   }
 
   /** The record, and before it what must be said of a gap. */
-  #deliver({ record, fresh, place }: Entry, gaps: Gaps, before: Place): Delivery[] {
+  #deliver({ record, fresh, place, before }: Entry, gaps: Gaps, last: Place): Delivery[] {
     const missing = gaps.before(record);
     const isShown = fresh !== undefined && !fresh.last && this.#isWanted(fresh);
-    const deliveries = isShown ? [{ item: fresh.members, place }] : [];
+    const deliveries = isShown
+      ? [{ item: fresh.members, place, ...(before && { group: { records: fresh, before } }) }]
+      : [];
     if (missing === 0) return deliveries;
-    return [{ item: membersOf(this.#system(missingRecords(missing), record)), place: before }, ...deliveries];
+    return [{ item: membersOf(this.#system(missingRecords(missing), record)), place: last }, ...deliveries];
   }
 
   /** The log of the segment's Pod; undefined when that is gone and the Run has gone on without it. */

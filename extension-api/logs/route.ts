@@ -35,7 +35,7 @@ async function* items(batches: AsyncIterable<readonly string[]>): AsyncGenerator
 }
 
 /** @throws StatusError 404, 405 or 400 for what is no request for a log. */
-export function logRequest({ method, path, query = {}, signal }: ApiRequest): LogRequest {
+export function logRequest({ method, path, query = {}, accept, signal }: ApiRequest): LogRequest {
   const [, namespace, name] = form.exec(path) ?? [];
   if (namespace === undefined || name === undefined) {
     throw new StatusError(
@@ -50,7 +50,7 @@ export function logRequest({ method, path, query = {}, signal }: ApiRequest): Lo
   return {
     namespace: decode(namespace),
     name: decode(name),
-    query: parseLogQuery(query),
+    query: parseLogQuery(query, accept),
     signal: signal ?? new AbortController().signal,
   };
 }

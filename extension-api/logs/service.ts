@@ -1,9 +1,9 @@
 import type { LogItem, LogSnapshot } from "#api/log-api.ts";
 import { Seats } from "#kube/process/seats.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { decodeCursor, encodeCursor, type Place } from "./cursor.ts";
+import { cursorParts, decodeCursor, encodeCursor, type Place } from "./cursor.ts";
 import { statusErrorOf } from "./errors.ts";
-import { itemBytes, itemFrom, maxSnapshotBytes, withCursor } from "./items.ts";
+import { itemBytes, itemFrom, type Lines, maxSnapshotBytes, withCursor } from "./items.ts";
 import type { LogQuery } from "./query.ts";
 import { type Delivery, type ReaderDeps, RunLogReader } from "./reader.ts";
 import { RunView } from "./view.ts";
@@ -37,9 +37,9 @@ export interface LogService {
   snapshot(request: LogRequest): Promise<LogSnapshot>;
   /**
    * Resolves when the log is open; then nothing fails but the stream says so in its last item. Each item is a JSON text
-   * ({@link LogItem}) in one line; in batches, none of them empty.
+   * ({@link LogItem}, or a group where they were asked for) in one line; in batches, none of them empty.
    */
-  follow(request: LogRequest): Promise<AsyncIterable<readonly string[]>>;
+  follow(request: LogRequest): Promise<AsyncIterable<Lines>>;
   /** How many are served at this moment. */
   stats(): { readonly followers: number; readonly snapshots: number };
 }
@@ -142,15 +142,28 @@ async function* stream(
   run: string,
   first: readonly Delivery[],
   close: () => void,
-): AsyncGenerator<readonly string[]> {
+): AsyncGenerator<Lines> {
   const withCursors = (batch: readonly Delivery[]) =>
-    batch.map(({ item, place }) => withCursor(item, encodeCursor(run, place)));
+    Object.assign(
+      batch.map((delivery) => lineOf(run, delivery)),
+      {
+        records: batch.reduce((sum, { group }) => sum + (group?.records.count ?? 1), 0),
+      },
+    );
   try {
     if (first.length > 0) yield withCursors(first);
     for await (const batch of reader.follow()) yield withCursors(batch);
   } finally {
     close();
   }
+}
+
+function lineOf(run: string, { item, place, group }: Delivery): string {
+  const cursor = encodeCursor(run, place);
+  if (group === undefined) return withCursor(item, cursor);
+  const { end = 0, bytes, stream } = group.records;
+  const within = JSON.stringify(cursorParts(run, group.before, stream));
+  return withCursor(`${item},"offset":${end - bytes},"within":${within}`, cursor);
 }
 
 function once(fn: () => void): () => void {

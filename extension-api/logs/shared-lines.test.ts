@@ -1,7 +1,7 @@
 /** Records that share a line of their agent are read one by one, and from each of them on. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import type { LogItem } from "#api/log-api.ts";
+import { groupedStreamType, type LogItem } from "#api/log-api.ts";
 import { encodeRecords } from "#api/log-lines.ts";
 import { encodeMessage, type LogRecord } from "#api/log-record.ts";
 import { timestamp } from "#api/time.ts";
@@ -20,13 +20,19 @@ class Printer {
     this.#world = world;
   }
 
+  /** Lines that the node has removed before anybody read them. */
+  lose(count: number): void {
+    this.#seq += count;
+    this.#ends.stdout += count;
+  }
+
   /** Prints lines together, from that one on. */
   print(count: number, stream: Stream = "stdout", from = this.printed.length): string {
     const time = timestamp(this.#world.clock.now());
     const records = Array.from({ length: count }, (_, index): LogRecord => {
-      const text = `line ${from + index + 1} "of" a\\run`;
+      const text = `line ${from + index + 1} "of" ä\\run\u001b`;
       this.printed.push(text);
-      this.#ends[stream] += text.length + 1;
+      this.#ends[stream] += Buffer.byteLength(text) + 1;
       const seq = ++this.#seq;
       const end = this.#ends[stream];
       return { run: "run-a", attempt: 1, seq, time, stream, ...encodeMessage(Buffer.from(text)), end };
@@ -76,6 +82,45 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       ),
       { numRuns: kind === "file" ? 60 : 25 },
     );
+  });
+
+  test("who takes groups gets the same items with the same cursors, also over gaps, repeats and from within a line", async () => {
+    const step = fc.record({
+      count: fc.integer({ min: 1, max: 6 }),
+      stream: fc.constantFrom<Stream>("stdout", "stderr"),
+      after: fc.constantFrom("nothing", "nothing", "foreign", "loss", "repeat"),
+    });
+    await fc.assert(
+      fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 6 }), async (steps) => {
+        const world = new LogWorld(kind);
+        world.run("a", world.on("p1"));
+        const printer = new Printer(world);
+        for (const { count, stream, after } of steps) {
+          const lines = printer.print(count, stream);
+          if (after === "foreign") world.pod("p1").print(world.line("other", 1, "not yours"));
+          if (after === "loss") printer.lose(count);
+          if (after === "repeat") world.pod("p1").print(lines);
+        }
+        world.pod("p1").print(world.line("a", 100, "", { stream: "system", last: true }));
+        world.run("a", world.on("p1", { phase: "Succeeded" }));
+        const from = async (cursor = "start", accept?: string) => (await world.follow("a", { cursor }, accept)).rest();
+        for (const { cursor } of [{ cursor: "start" }, ...(await from())]) {
+          expect(await from(cursor, groupedStreamType)).toEqual(await from(cursor));
+        }
+      }),
+      { numRuns: 25 },
+    );
+  });
+
+  test("they come as one line only to who asks for that", async () => {
+    const world = new LogWorld(kind);
+    world.run("a", world.on("p1", { phase: "Succeeded" }));
+    new Printer(world).print(100);
+    world.pod("p1").print(world.line("a", 101, "", { stream: "system", last: true }));
+    for (const [accept, lines] of Object.entries({ [groupedStreamType]: 1, "application/x-ndjson": 100 })) {
+      const followed = await world.follow("a", { cursor: "start" }, accept);
+      expect([(await followed.rest()).length, followed.lines]).toEqual([100, lines]);
+    }
   });
 
   test("the newest of them are the newest records, not the newest lines", async () => {

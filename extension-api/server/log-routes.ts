@@ -53,6 +53,7 @@ async function log(request: FastifyRequest, reply: FastifyReply, deps: LogRoutes
     method: request.method as (typeof methods)[number],
     path,
     query: single(request.query as Record<string, string | readonly string[]>),
+    accept: request.headers.accept ?? "*/*",
     signal: leaving.signal,
   });
   const asked = { ...log, user };

@@ -1,4 +1,5 @@
 import type { Clock } from "#kube/ports.ts";
+import type { Lines } from "../logs/items.ts";
 
 /** A reader who takes nothing for so long, while there is something for it, is cut off; in milliseconds. */
 const stalledMs = 60_000;
@@ -19,7 +20,7 @@ export interface Outgoing {
  * @param sent told the records and bytes of each write
  */
 export async function sendStream(
-  batches: AsyncIterable<readonly string[]>,
+  batches: AsyncIterable<Lines>,
   outgoing: Outgoing,
   clock: Clock,
   sent: (records: number, bytes: number) => void,
@@ -27,7 +28,7 @@ export async function sendStream(
   for await (const batch of batches) {
     if (outgoing.destroyed) return;
     const bytes = Buffer.from(`${batch.join("\n")}\n`);
-    sent(batch.length, bytes.length);
+    sent(batch.records ?? batch.length, bytes.length);
     if (!outgoing.write(bytes) && !(await room(outgoing, clock))) return;
   }
   outgoing.end();

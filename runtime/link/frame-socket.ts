@@ -1,7 +1,10 @@
 /** A socket that carries frames. */
 import type { Duplex } from "node:stream";
-import { encodeFrame, type Frame, FrameReader } from "#runtime/link/frames.ts";
+import { encodeFrame, type Frame, FrameReader, frameBefore } from "#runtime/link/frames.ts";
 import { messageBytes } from "#runtime/proto/limits.ts";
+
+/** A larger body is not worth copying to its head. */
+const copiedBytes = 4096;
 
 /** @returns false when the socket has enough for now */
 export type Send = (head: object, body?: Uint8Array) => boolean;
@@ -24,6 +27,8 @@ export function carryFrames(socket: Duplex, receive: (frame: Frame) => void): Se
       socket.cork();
       process.nextTick(flush);
     }
-    return socket.write(encodeFrame(head, body));
+    if (body === undefined || body.byteLength < copiedBytes) return socket.write(encodeFrame(head, body));
+    socket.write(frameBefore(head, body.byteLength));
+    return socket.write(body);
   };
 }

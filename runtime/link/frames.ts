@@ -9,13 +9,19 @@ const lengthBytes = 8;
 
 /** @returns one message, in one piece so that it takes one write */
 export function encodeFrame(head: object, body: Uint8Array = empty): Buffer {
+  const frame = frameBefore(head, body.byteLength, body.byteLength);
+  frame.set(body, frame.length - body.byteLength);
+  return frame;
+}
+
+/** All of a message that comes before its body, and so many bytes of room. */
+export function frameBefore(head: object, bodyBytes: number, roomBytes = 0): Buffer {
   const text = JSON.stringify(head);
   const headBytes = Buffer.byteLength(text);
-  const frame = Buffer.allocUnsafe(lengthBytes + headBytes + body.byteLength);
+  const frame = Buffer.allocUnsafe(lengthBytes + headBytes + roomBytes);
   frame.writeUInt32BE(headBytes, 0);
-  frame.writeUInt32BE(body.byteLength, 4);
+  frame.writeUInt32BE(bodyBytes, 4);
   frame.write(text, lengthBytes);
-  frame.set(body, lengthBytes + headBytes);
   return frame;
 }
 

@@ -18,6 +18,7 @@ export class Positions {
   /** Goes on by so many shown bytes. @returns how many bytes the program had written there */
   advance(bytes: number): number {
     this.#shown += bytes;
+    if (this.#marks.length === 0) return (this.#base ?? 0) + this.#shown;
     let passed = 0;
     while ((this.#marks[passed + 1]?.shown ?? Number.POSITIVE_INFINITY) <= this.#shown) passed++;
     this.#marks.splice(0, passed);

@@ -163,7 +163,7 @@ export class RunLog {
       if (notice !== undefined)
         records.push(this.#record("system", { bytes: Buffer.from(notice), partial: false }, at));
       const end = this.#streams[stream].positions.advance(piece.bytes.length + (piece.partial ? 0 : 1));
-      if (record) records.push({ ...this.#record(stream, piece, at), end });
+      if (record) records.push(this.#record(stream, piece, at, end));
     }
     await this.#emit(records);
   }
@@ -175,18 +175,23 @@ export class RunLog {
     await this.#options.sink.flush?.();
   }
 
-  #record(stream: LogStream, { bytes, partial }: Piece, time: string): LogRecord {
-    const { runUid, attempt } = this.#options;
+  /** Made for every line, so without a spread, which costs as much as all the rest. */
+  #record(stream: LogStream, { bytes, partial }: Piece, time: string, end?: number): LogRecord {
+    const { runUid: run, attempt } = this.#options;
+    const { message, encoding } = encodeMessage(bytes);
     this.#seq += 1;
-    return {
-      run: runUid,
+    const record: { -readonly [Field in keyof LogRecord]: LogRecord[Field] } = {
+      run,
       attempt,
       seq: this.#seq,
       time,
       stream,
-      ...encodeMessage(bytes),
-      ...(partial && { partial }),
+      message,
     };
+    if (end !== undefined) record.end = end;
+    if (encoding !== undefined) record.encoding = encoding;
+    if (partial) record.partial = true;
+    return record;
   }
 
   /** One timer at a time: it runs as long as a line is open, not once for each chunk. */

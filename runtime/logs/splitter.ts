@@ -27,8 +27,16 @@ export class LineSplitter {
 
   /** Takes a chunk; returns the pieces that are complete now. */
   push(chunk: Uint8Array): Piece[] {
-    const data = this.#pending.length === 0 ? viewOf(chunk) : Buffer.concat([this.#pending, chunk]);
+    const data = viewOf(chunk);
     const pieces: Piece[] = [];
+    // Only the end of the line that waits is copied to it.
+    const rest = this.#pending.length === 0 ? 0 : data.indexOf(newline) + 1 || data.length;
+    if (rest > 0) this.#cut(Buffer.concat([this.#pending, data.subarray(0, rest)]), pieces);
+    if (rest < data.length) this.#cut(data.subarray(rest), pieces);
+    return pieces;
+  }
+
+  #cut(data: Buffer, pieces: Piece[]): void {
     let start = 0;
     for (let end = data.indexOf(newline); end >= 0; end = data.indexOf(newline, start)) {
       start = cutFull(data, start, end, pieces);
@@ -37,7 +45,6 @@ export class LineSplitter {
     }
     start = cutFull(data, start, data.length, pieces);
     this.#pending = data.subarray(start);
-    return pieces;
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { LogItem } from "#api/log-api.ts";
+import { itemsIn, type LogGroup } from "#api/log-api.ts";
 import { encodeRecord, type LogRecord } from "#api/log-record.ts";
 import { timestamp } from "#api/time.ts";
 import { type AgentLogs, LogUnavailableError, PodGoneError, type Runs } from "#extension-api/logs/ports.ts";
@@ -188,9 +189,9 @@ export class LogWorld {
     });
   }
 
-  async follow(name: string, query: Record<string, string> = {}): Promise<Followed> {
+  async follow(name: string, query: Record<string, string> = {}, accept?: string): Promise<Followed> {
     const leaving = new AbortController();
-    const asked = parseLogQuery({ follow: "true", ...query });
+    const asked = parseLogQuery({ follow: "true", ...query }, accept);
     return new Followed(await this.service.follow({ namespace, name, query: asked, signal: leaving.signal }), leaving);
   }
 }
@@ -200,6 +201,8 @@ export class Followed {
   readonly #batches: AsyncIterator<readonly string[]>;
   readonly #leaving: AbortController;
   #items: readonly LogItem[] = [];
+  /** How many have come; a group is one. */
+  lines = 0;
 
   constructor(batches: AsyncIterable<readonly string[]>, leaving: AbortController) {
     this.#batches = batches[Symbol.asyncIterator]();
@@ -211,7 +214,9 @@ export class Followed {
     if (this.#items.length === 0) {
       const { done, value } = await this.#batches.next();
       if (done) return undefined;
-      this.#items = value.map((line) => JSON.parse(line) as LogItem);
+      const lines = value.map((line) => JSON.parse(line) as LogItem | LogGroup);
+      this.#items = lines.flatMap((line) => ("messages" in line ? itemsIn(line) : [line]));
+      this.lines += lines.length;
     }
     const [first, ...others] = this.#items;
     this.#items = others;

@@ -1,0 +1,48 @@
+import { expect, test } from "vitest";
+import { flatten } from "./flatten.ts";
+
+function source(...batches: (readonly number[] | Error)[]) {
+  const state = { isClosed: false };
+  async function* all() {
+    try {
+      for (const batch of batches) {
+        if (batch instanceof Error) throw batch;
+        yield batch;
+      }
+    } finally {
+      state.isClosed = true;
+    }
+  }
+  return { state, batches: all() };
+}
+
+test("items come in order, over empty batches, also to who asks for several at once", async () => {
+  const items = flatten(source([], [1, 2], [], [3], [4, 5]).batches);
+  const results = await Promise.all(Array.from({ length: 7 }, () => items.next()));
+  expect(results.map(({ value }) => value)).toEqual([1, 2, 3, 4, 5, undefined, undefined]);
+});
+
+test("an error comes after the items before it, and then the end", async () => {
+  const items = flatten(source([1, 2], new Error("broken")).batches);
+  expect([(await items.next()).value, (await items.next()).value]).toEqual([1, 2]);
+  await expect(items.next()).rejects.toThrow("broken");
+  expect(await items.next()).toMatchObject({ done: true });
+});
+
+test("who leaves closes the source, and gets nothing more", async () => {
+  const { state, batches } = source([1, 2], [3]);
+  const items = flatten(batches);
+  for await (const _ of items) break;
+  expect(state.isClosed).toBe(true);
+  expect(await items.next()).toMatchObject({ done: true });
+});
+
+test("the signal drops the rest of a batch", async () => {
+  const leaving = new AbortController();
+  const got: number[] = [];
+  for await (const item of flatten(source([1, 2, 3]).batches, leaving.signal)) {
+    got.push(item);
+    leaving.abort();
+  }
+  expect(got).toEqual([1]);
+});
