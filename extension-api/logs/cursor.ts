@@ -28,7 +28,13 @@ export const start: Place = { attempt: 1, seq: 0 };
 
 /** Tells Runs and Pods apart in cursors; short, because every record that is followed carries one. */
 export const runKey = (uid: string) => hash8(uid);
-export const podKey = (uid: string) => hash8(uid);
+export function podKey(uid: string): string {
+  // Asked for with each piece of a busy log.
+  if (lastPod.uid !== uid) lastPod = { uid, key: hash8(uid) };
+  return lastPod.key;
+}
+
+let lastPod = { uid: "", key: hash8("") };
 
 const form = /^1-([0-9a-f]{8})-(\d{1,9})-(\d{1,15})(?:~(\d{1,15})~(\d{1,15}))?(?:-([0-9a-f]{8})-([\w.]{1,400}))?$/;
 

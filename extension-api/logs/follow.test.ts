@@ -36,6 +36,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
 
     world.run("a", world.on("p1", { phase: "Scheduled", attempt: 0 }));
     expect(await isWaiting(next)).toBe(true);
+    expect(world.pod("p1").open, "logs that are read before the Run has begun").toBe(0);
     world.run("a", world.on("p1"));
     world.pod("p1").print(world.line("a", 1, "one"));
     expect(await next).toMatchObject({ message: "one", seq: 1, cursor: expect.any(String) });

@@ -169,7 +169,8 @@ export class RunLogReader {
         } else if (!this.#view.isOpen(segment)) {
           yield* this.#readOut(segment);
           continue;
-        } else if (!(await this.#isGone(segment))) {
+        } else if (!segment.unclaimed && !(await this.#isGone(segment))) {
+          // Not before: without the time of its start, all that the Pod has printed for others in the last minute would be read.
           yield* this.#readOn(segment);
         }
         if (!this.#signal.aborted) await this.#wakeup.wait();

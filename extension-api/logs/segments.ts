@@ -13,6 +13,8 @@ export interface Segment {
   readonly to: number;
   /** The Run is assigned to this Pod, now or when it ended. */
   readonly assigned: boolean;
+  /** Its Pod has not claimed it yet, and so has printed nothing of it. */
+  readonly unclaimed?: true;
   /** Without this Pod the request cannot be answered. The loss of others is told in the log. */
   readonly required: boolean;
   /** When its first attempt began, by the clock of its node, in milliseconds since the epoch; undefined when nobody knows. */
@@ -60,7 +62,18 @@ export function segmentsOf(run: Run, only?: number): Segment[] {
     const endedMs = parseTime(completionTime);
     // Until the Pod has claimed it, the time is that of the attempt before.
     const startedMs = attempt === from && phase !== "Scheduled" ? parseTime(startTime) : undefined;
-    add({ pod: assignedPod, podUid: assignedPodUID, from, to, assigned: true, required: true, startedMs, endedMs });
+    const isNew = phase === "Scheduled" && segments.at(-1)?.pod !== assignedPod;
+    add({
+      pod: assignedPod,
+      podUid: assignedPodUID,
+      from,
+      to,
+      assigned: true,
+      required: true,
+      startedMs,
+      endedMs,
+      ...(isNew && { unclaimed: true }),
+    });
   }
   if (only === undefined) return segments;
   return segments
