@@ -27,6 +27,7 @@ export type Amounts = Readonly<Record<string, number>>;
  * (`"500m"`, `-1`, `"two"`, beyond 2^53) is `undefined`: logical capacity is counted, not measured.
  */
 export function wholeNumber(quantity: number | string): number | undefined {
+  if (typeof quantity === "number" && Number.isSafeInteger(quantity) && quantity > 0) return quantity;
   const text = String(quantity);
   const match = text.length > maxLength ? null : form.exec(text);
   if (match === null) return undefined;

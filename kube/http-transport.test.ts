@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
+import { setImmediate } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import { type ConfigMap, configMaps, leases } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
@@ -70,6 +71,27 @@ test("leases do not wait behind calls that hang, and streams do not use up the c
   expect((await client.of(leases).list({ namespace: "ns" })).items).toEqual([]);
   for (const stream of open) await stream[Symbol.asyncIterator]().return?.();
   await eventually("all watches are closed", () => server.openWatches === 0);
+});
+
+test("a write that is given up while it waits for a connection ends at once, and is never sent", async () => {
+  const server = await roughServer();
+  const held = Promise.withResolvers<() => void>();
+  server.always(
+    ({ path: at }) => at.endsWith("/held"),
+    ({ response }) => held.resolve(() => response.writeHead(200).end("{}")),
+  );
+  const transport = connect(server.url, { connections: 1 });
+  const first = transport.request({ method: "GET", path: `${path}/held` });
+  const release = await held.promise;
+  const leaving = new AbortController();
+  const write = transport.request({ method: "POST", path, body: map("late"), signal: leaving.signal });
+  await setImmediate();
+  leaving.abort();
+  await expect(write).rejects.toThrow("aborted");
+  release();
+  await first;
+  await transport.request({ method: "GET", path });
+  expect(server.received.map(({ method }) => method)).toEqual(["GET", "GET"]);
 });
 
 test("answers of the API server come as StatusError, told apart by code and reason", async () => {

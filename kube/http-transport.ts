@@ -1,6 +1,5 @@
 import { type Dispatcher, Pool } from "undici";
 import { type CallLimit, callLimit } from "#kube/call-limit.ts";
-import { gathered } from "#kube/gathered.ts";
 import { statusError } from "#kube/http-status.ts";
 import { jsonLines } from "#kube/json-lines.ts";
 import { type Clock, type Logger, type Random, sleep } from "#kube/ports.ts";
@@ -14,6 +13,7 @@ import {
   TransportError,
 } from "#kube/transport.ts";
 import { warningsIn } from "#kube/warnings.ts";
+import { maxFailureBytes, tooLarge, type WholeAnswer, wholeAnswer } from "#kube/whole-answer.ts";
 
 export interface TlsMaterial {
   /** PEM of the authorities that are trusted; default those of Node. */
@@ -74,6 +74,13 @@ interface Pools {
   readonly leases: Pool;
 }
 
+type Answer = WholeAnswer | Dispatcher.ResponseData;
+
+/** Sends a request by the pool that is for it. */
+type Way<A> = (pools: Pools, signal: AbortSignal, request: Dispatcher.DispatchOptions) => Promise<A>;
+
+const noTls: TlsMaterial = {};
+
 /** The transport to a real API server: HTTP/1.1 with connections that are kept and shared. */
 export function httpTransport(options: HttpTransportOptions): Transport {
   const { clock, random, logger } = options;
@@ -86,14 +93,13 @@ export function httpTransport(options: HttpTransportOptions): Transport {
 
   const closing = new AbortController();
   let pools: Pools | undefined;
+  let lastTls: TlsMaterial | undefined;
   let current: { readonly value: Credentials; readonly readAt: number; readonly renewed: boolean } | undefined;
   let reading: Promise<Credentials> | undefined;
 
   async function credentials(renew: boolean): Promise<Credentials> {
-    const age = current === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() - current.readAt;
-    // A renewal may start a program: not more than once in a while, however many calls are refused.
-    const fresh = age < credentialsMs && (!renew || current?.renewed === true);
-    if (fresh && current !== undefined) return current.value;
+    const fresh = known(renew);
+    if (fresh !== undefined) return fresh;
     reading ??= options
       .credentials(renew)
       .then((value) => {
@@ -114,6 +120,8 @@ export function httpTransport(options: HttpTransportOptions): Transport {
 
   /** The pools for this TLS material. Calls on replaced pools run to their end, then their connections close. */
   function poolsFor(tls: TlsMaterial): Pools {
+    if (pools !== undefined && tls === lastTls) return pools;
+    lastTls = tls;
     const identity = JSON.stringify(tls);
     if (pools?.tls === identity) return pools;
     const old = pools;
@@ -137,19 +145,19 @@ export function httpTransport(options: HttpTransportOptions): Transport {
     return pools;
   }
 
-  async function send(
-    request: ApiRequest,
-    limit: CallLimit,
-    stream: boolean,
-    renew: boolean,
-  ): Promise<Dispatcher.ResponseData> {
+  /** The credentials that were read last, unless it is time to read them again. */
+  function known(renew: boolean): Credentials | undefined {
+    if (current === undefined || clock.monotonic() - current.readAt >= credentialsMs) return undefined;
+    // A renewal may start a program: not more than once in a while, however many calls are refused.
+    return !renew || current.renewed ? current.value : undefined;
+  }
+
+  async function send<A>(request: ApiRequest, limit: CallLimit, way: Way<A>, renew: boolean): Promise<A> {
     const { signal } = limit;
     // A plug-in may wait for somebody who logs in.
-    const { headers, tls } = await limit.hold(() => credentials(renew));
+    const { headers, tls } = known(renew) ?? (await limit.hold(() => credentials(renew)));
     if (signal.aborted) throw signal.reason;
-    const { calls, streams, leases } = poolsFor(tls ?? {});
-    const pool = stream ? streams : request.path.startsWith(LEASES) ? leases : calls;
-    return pool.request({
+    return way(poolsFor(tls ?? noTls), signal, {
       method: request.method,
       path: basePath + request.path + queryOf(request),
       headers: {
@@ -159,18 +167,17 @@ export function httpTransport(options: HttpTransportOptions): Transport {
         ...(request.body === undefined ? {} : { "content-type": request.contentType ?? "application/json" }),
       },
       body: request.body === undefined ? null : JSON.stringify(request.body),
-      signal,
     });
   }
 
   /** Sends until there is a 2xx answer or an error that sending again cannot help. */
-  async function answer(request: ApiRequest, limit: CallLimit, stream: boolean): Promise<Dispatcher.ResponseData> {
+  async function answer<A extends Answer>(request: ApiRequest, limit: CallLimit, way: Way<A>): Promise<A> {
     let renew = false;
     let resent = false;
     for (let retries = 0; ; ) {
-      let response: Dispatcher.ResponseData;
+      let response: A;
       try {
-        response = await send(request, limit, stream, renew);
+        response = await send(request, limit, way, renew);
       } catch (error) {
         if (limit.signal.aborted) throw error;
         // The server closed a kept connection just as we used it. Reading again does no harm; a write may have happened.
@@ -180,14 +187,12 @@ export function httpTransport(options: HttpTransportOptions): Transport {
         }
         throw error;
       }
-      // Swallows the error of a body that nobody reads any more.
-      response.body.on("error", () => {});
       const { statusCode } = response;
       for (const text of warningsIn(response.headers.warning)) options.onWarning?.(text);
       if (statusCode >= 200 && statusCode < 300) return response;
 
       const header = response.headers["retry-after"];
-      const { text } = await readText(response, 1024 * 1024);
+      const text = await failureText(response);
       const error = statusError(limit.what, statusCode, text, Array.isArray(header) ? header[0] : header, clock.now());
       if (statusCode === 401 && !renew) {
         renew = true;
@@ -204,7 +209,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
   async function open<T>(request: ApiRequest, read: (body: AsyncIterable<Buffer>) => AsyncGenerator<T>) {
     const limit = callLimit(request, clock, closing.signal);
     try {
-      const { body } = await answer(request, limit, true);
+      const { body } = await answer(request, limit, streaming);
       limit.open();
       return untilStopped(limit, read(body as AsyncIterable<Buffer>));
     } catch (error) {
@@ -217,10 +222,11 @@ export function httpTransport(options: HttpTransportOptions): Transport {
     async request<T>(request: ApiRequest): Promise<T> {
       const limit = callLimit(request, clock, closing.signal);
       try {
-        const response = await answer(request, limit, false);
-        const { text, bytes } = await readText(response, maxBodyBytes);
-        request.onBytes?.(bytes);
-        return parseAnswer(request, response, text) as T;
+        const response = await answer(request, limit, ({ leases, calls }, signal, sent) =>
+          wholeAnswer(request.path.startsWith(LEASES) ? leases : calls, sent, signal, maxBodyBytes),
+        );
+        request.onBytes?.(response.body.length);
+        return parseAnswer(request, response) as T;
       } catch (error) {
         throw asTransportError(limit, error);
       } finally {
@@ -230,7 +236,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
 
     stream: <T>(request: ApiRequest) => open(request, (body) => jsonLines<T>(body, maxLineBytes)),
 
-    streamBytes: (request) => open(request, gathered),
+    streamBytes: (request) => open(request, pieces),
 
     async openSocket(request: SocketRequest): Promise<MessageSocket> {
       const limit = callLimit({ method: "GET", ...request }, clock, closing.signal);
@@ -279,19 +285,32 @@ function mayBeSentAgain({ method }: ApiRequest, { code, retryAfterMs }: StatusEr
   return code === 429 || (code >= 500 && retryAfterMs !== undefined);
 }
 
-async function readText(response: Dispatcher.ResponseData, maxBytes: number): Promise<{ text: string; bytes: number }> {
+const streaming: Way<Dispatcher.ResponseData> = async ({ streams }, signal, request) => {
+  const response = await streams.request({ ...request, signal });
+  // Swallows the error of a body that nobody reads any more.
+  response.body.on("error", () => {});
+  return response;
+};
+
+async function* pieces(body: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  yield* body;
+}
+
+async function failureText({ body }: Answer): Promise<string> {
+  if (Buffer.isBuffer(body)) return body.toString("utf8");
   const parts: Buffer[] = [];
   let bytes = 0;
-  for await (const part of response.body as AsyncIterable<Buffer>) {
+  for await (const part of body as AsyncIterable<Buffer>) {
     bytes += part.length;
-    if (bytes > maxBytes) throw new TransportError(`the answer is larger than ${maxBytes} bytes`);
+    if (bytes > maxFailureBytes) throw tooLarge(maxFailureBytes);
     parts.push(part);
   }
-  return { text: Buffer.concat(parts).toString("utf8"), bytes };
+  return Buffer.concat(parts).toString("utf8");
 }
 
 /** The body as JSON; as text when the caller asked for something else and got text (logs). */
-function parseAnswer(request: ApiRequest, response: Dispatcher.ResponseData, text: string): unknown {
+function parseAnswer(request: ApiRequest, response: WholeAnswer): unknown {
+  const text = response.body.toString("utf8");
   if (text === "") return undefined;
   const type = String(response.headers["content-type"] ?? "");
   if (request.accept !== undefined && type.startsWith("text/")) return text;
@@ -339,7 +358,8 @@ function asTransportError(limit: CallLimit, error: unknown): Error {
 }
 
 function queryOf(request: Pick<ApiRequest, "query">): string {
-  const query = new URLSearchParams(defined(request.query ?? {})).toString();
+  if (request.query === undefined) return "";
+  const query = new URLSearchParams(defined(request.query)).toString();
   return query === "" ? "" : `?${query}`;
 }
 

@@ -26,6 +26,8 @@ export interface Libc {
    * @returns its number; undefined when it cannot be started
    */
   spawn(launch: Launch, exited: (status: number) => void): number | undefined;
+  /** As that of `Processes`, without an exception for the usual answer. */
+  groupExists(group: number): boolean;
   /** Takes O_NONBLOCK from an open file that has it. */
   keepBlocking(fd: number): void;
 }
@@ -57,6 +59,7 @@ async function load(): Promise<Libc> {
   const library = koffi.load(null);
   const pipe2 = library.func("int pipe2(int *, int)");
   const fcntl = library.func("int fcntl(int, int, int)");
+  const kill = library.func("int kill(int, int)");
   const waitpid = library.func("int waitpid(int, int *, int)");
   const spawn = library.func("int posix_spawn(int *, const char *, void *, void *, const char **, const char **)");
   const begin = library.func("int posix_spawn_file_actions_init(void *)");
@@ -109,6 +112,7 @@ async function load(): Promise<Libc> {
       children.set(pid, exited);
       return pid;
     },
+    groupExists: (group) => kill(-group, 0) === 0 || koffi.errno() === koffi.os.errno.EPERM,
     keepBlocking(fd) {
       const flags: number = fcntl(fd, F_GETFL, 0);
       if (flags >= 0 && (flags & constants.O_NONBLOCK) !== 0) fcntl(fd, F_SETFL, flags & ~constants.O_NONBLOCK);

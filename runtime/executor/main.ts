@@ -69,7 +69,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   const pipes = libc === undefined ? new NamedPipes(`${socketPath}.pipes`, path) : plainPipes(libc.pipe);
   const world: ExecutionWorld = {
     clock,
-    processes: systemProcesses,
+    processes: libc === undefined ? systemProcesses : { ...systemProcesses, groupExists: libc.groupExists },
     pipes,
     libc,
     executor: socketPath,

@@ -1,6 +1,6 @@
 /** Adapter: how often the kernel's OOM killer has acted in this container. */
 
-import { readFileSync } from "node:fs";
+import { openSync, readFileSync, readSync } from "node:fs";
 import type { Memory } from "./port.ts";
 
 /** Where cgroup v2, then v1, keep the count, seen from inside a container. */
@@ -8,19 +8,27 @@ const countFiles = ["/sys/fs/cgroup/memory.events", "/sys/fs/cgroup/memory/memor
 
 /** How to read the count; gives undefined where the machine does not tell (no container, or another cgroup layout). */
 export function oomCounter(files: readonly string[] = countFiles): () => number | undefined {
-  // Found once, as it is read at each start of a process, and a failed read is much slower than a good one.
   const file = files.find((candidate) => countIn(candidate) !== undefined);
-  return () => (file === undefined ? undefined : countIn(file));
+  if (file === undefined) return () => undefined;
+  // It is read at each start of a process, so it stays open: the kernel makes its text anew for each read from the beginning.
+  const fd = openSync(file, "r");
+  const text = Buffer.alloc(512);
+  return () => countOf(() => text.toString("latin1", 0, readSync(fd, text, 0, text.length, 0)));
 }
 
-export function countIn(file: string): number | undefined {
+export const countIn = (file: string): number | undefined => countOf(() => readFileSync(file, "latin1"));
+
+function countOf(read: () => string): number | undefined {
   try {
-    const match = /^oom_kill (\d+)$/m.exec(readFileSync(file, "latin1"));
+    const match = /^oom_kill (\d+)$/m.exec(read());
     return match === null ? undefined : Number(match[1]);
   } catch {
     return undefined;
   }
 }
+
+const isKilled = (end: { readonly exitCode?: number; readonly signal?: string }) =>
+  end.signal === "SIGKILL" || end.exitCode === 137;
 
 /**
  * Whether an end looks like the OOM killer's work: it acted meanwhile, and the process, or the last command of the shell that
@@ -31,9 +39,7 @@ export function looksOutOfMemory(
   after: number | undefined,
   end: { readonly exitCode?: number; readonly signal?: string },
 ): boolean {
-  return (
-    before !== undefined && after !== undefined && after > before && (end.signal === "SIGKILL" || end.exitCode === 137)
-  );
+  return before !== undefined && after !== undefined && after > before && isKilled(end);
 }
 
 /** Where the kernel ends the largest process and no other: cgroup v1, `singleProcessOOMKill` of the kubelet, no container. */
@@ -41,7 +47,11 @@ export function countedMemory(count = oomCounter()): Memory {
   return {
     open() {
       const before = count();
-      return { within: (start) => start(), ranOut: (end) => looksOutOfMemory(before, count(), end), close() {} };
+      return {
+        within: (start) => start(),
+        ranOut: (end) => isKilled(end) && looksOutOfMemory(before, count(), end),
+        close() {},
+      };
     },
   };
 }

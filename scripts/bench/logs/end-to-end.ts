@@ -140,6 +140,8 @@ export class EndToEnd implements AsyncDisposable {
    */
   async #read(script: string): Promise<{ readonly received: number; readonly seconds: number }> {
     const run = await this.#start(script);
+    // Before its start is known, the log is read from a minute back: that would be the Run before.
+    await until(async () => (await this.#client.of(runs).get(run)).status?.startTime !== undefined);
     let firstMs = 0;
     let lastMs = 0;
     let received = 0;
@@ -147,7 +149,7 @@ export class EndToEnd implements AsyncDisposable {
       if (stream !== "stdout") continue;
       if (received === 0) firstMs = Date.parse(time);
       received += message.length + 1;
-      lastMs = performance.timeOrigin + performance.now();
+      lastMs = Date.now();
     }
     return { received, seconds: (lastMs - firstMs) / 1000 };
   }

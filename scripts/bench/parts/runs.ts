@@ -33,14 +33,18 @@ const replay =
     return times;
   };
 
+/** Until Node has compiled what it needs, as in a Pod that has been at work for a while. */
+async function warmUp(one: () => Promise<unknown>, bare: () => Promise<unknown>): Promise<void> {
+  await repeat(1500, 25, one);
+  await repeat(200, 25, bare);
+}
+
 export async function taskRuns(site: Site, table: Table, repeats: number): Promise<void> {
   await using _ = await poolOf(site, "runs", 64);
   using all = await follower(site, runs);
   const one = () => all.create(command("runs", "true"));
   const bare = replay(site, await one());
-  // Until Node has compiled what it needs, as in a Pod that has been at work for a while.
-  await repeat(1500, 25, one);
-  await repeat(200, 25, bare);
+  await warmUp(one, bare);
   for (let n = 0; n < repeats; n++) {
     const floor = percentile((await repeat(30, 1, bare)).flat(), 0.5);
     const alone = await repeat(60, 1, () => setTimeout(20).then(one));
@@ -80,6 +84,10 @@ export async function taskRuns(site: Site, table: Table, repeats: number): Promi
       );
     for (const [name, ms] of cpu)
       table.add(`CPU ms for a Run, ${name}`, ms / count, { budget: name === "agent" ? "6 ms" : undefined });
+    table.add("Runs/s, backlog of 1,000", await rate(1000, 1000, one), {
+      floor: await rate(count, 25, bare),
+      budget: "at least 0.7",
+    });
   }
   for (const [name, mb] of [...largestMemory(site.nameOf)].sort())
     if (isOurs(name)) table.add(`resident MB, ${name}`, mb);
@@ -90,6 +98,7 @@ export async function backlog(site: Site, table: Table, repeats: number): Promis
   using all = await follower(site, runs);
   const one = () => all.create(command("backlog", "sleep", "0.1"));
   const bare = replay(site, await one());
+  await warmUp(one, bare);
   for (let n = 0; n < repeats; n++) {
     table.add("Runs/s, backlog of 1,000 of 100 ms on 16 slots", await rate(1000, 1000, one), {
       floor: await rate(400, 25, bare),

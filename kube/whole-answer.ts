@@ -1,0 +1,56 @@
+/** Adapter: an answer that is read to its end, without the stream that `request` of undici would make for it. */
+import type { Dispatcher } from "undici";
+import { TransportError } from "#kube/transport.ts";
+
+export interface WholeAnswer extends Pick<Dispatcher.ResponseData, "statusCode" | "headers"> {
+  readonly body: Buffer;
+}
+
+/** What a server says of a failure is not longer, in bytes. */
+export const maxFailureBytes = 1024 * 1024;
+
+export const tooLarge = (maxBytes: number) => new TransportError(`the answer is larger than ${maxBytes} bytes`);
+
+/** @throws the reason of the signal, the error of the connection, or a TransportError for an answer that is too large */
+export function wholeAnswer(
+  dispatcher: Dispatcher,
+  request: Dispatcher.DispatchOptions,
+  signal: AbortSignal,
+  maxBytes: number,
+): Promise<WholeAnswer> {
+  const { promise, resolve, reject } = Promise.withResolvers<WholeAnswer>();
+  let head: Omit<WholeAnswer, "body"> = { statusCode: 0, headers: {} };
+  let call: Dispatcher.DispatchController | undefined;
+  const parts: Buffer[] = [];
+  let bytes = 0;
+  // A request that waits for a connection cannot be taken back; it is aborted when it has one, before anything is sent.
+  const abort = () => {
+    reject(signal.reason);
+    call?.abort(signal.reason);
+  };
+  signal.addEventListener("abort", abort);
+  dispatcher.dispatch(request, {
+    onRequestStart(controller) {
+      call = controller;
+      if (signal.aborted) abort();
+    },
+    onResponseStart(_, statusCode, headers) {
+      head = { statusCode, headers };
+    },
+    onResponseData(controller, part) {
+      bytes += part.length;
+      const most = head.statusCode < 300 ? maxBytes : maxFailureBytes;
+      if (bytes > most) controller.abort(tooLarge(most));
+      else parts.push(part);
+    },
+    onResponseEnd() {
+      signal.removeEventListener("abort", abort);
+      resolve({ ...head, body: parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts) });
+    },
+    onResponseError(_, error) {
+      signal.removeEventListener("abort", abort);
+      reject(error);
+    },
+  });
+  return promise;
+}
