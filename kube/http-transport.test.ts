@@ -91,7 +91,7 @@ test("a write that is given up while it waits for a connection ends at once, and
   release();
   await first;
   await transport.request({ method: "GET", path });
-  expect(server.received.map(({ method }) => method)).toEqual(["GET", "GET"]);
+  expect(server.received.map(({ request }) => request.method)).toEqual(["GET", "GET"]);
 });
 
 test("answers of the API server come as StatusError, told apart by code and reason", async () => {
