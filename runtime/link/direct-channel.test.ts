@@ -115,6 +115,19 @@ test.each([
   expect(await channel.call(Health, {}, 1000)).toMatchObject({ healthy: false });
 });
 
+test("for a server that reads no more only so much is kept", async () => {
+  const stuck = Promise.withResolvers<Socket>();
+  await server((_call, _send, socket) => stuck.resolve(socket.pause()));
+  const channel = open();
+  const first = expect(channel.call(Health, {}, 1000)).rejects.toMatchObject({ code: status.UNAVAILABLE });
+  const socket = await stuck.promise;
+  const request = { ...codec.decode(Execute.request, Buffer.alloc(0)), script: "x".repeat(8e6) };
+  const calls = await Promise.allSettled(Array.from({ length: 6 }, () => channel.call(Execute, request, 1000)));
+  expect(calls).toMatchObject(calls.map(() => ({ reason: { code: status.UNAVAILABLE } })));
+  await first;
+  socket.destroy();
+});
+
 test("a request beyond the limit is refused alone", async () => {
   const { bootId } = await executor();
   const channel = open();

@@ -16,6 +16,8 @@ import { messageBytes } from "#runtime/proto/limits.ts";
 
 /** What waits for the reader of a stream, in bytes: an executor has 256 KiB for a running program, and 1 MiB more at its end. */
 const mostWaitingBytes = 4 * 1024 * 1024;
+/** What waits for a server that does not read, in bytes; calls that are given up stay in it. */
+const mostUnsentBytes = 4 * messageBytes;
 /** What a message counts beyond its bytes. */
 const overheadBytes = 64;
 
@@ -145,6 +147,7 @@ class Connection {
         receiver.end(failure, body);
       },
     });
+    if (this.#socket.writableLength > mostUnsentBytes) this.close();
     if (signal?.aborted) this.#end(call, cancelled);
     else if (!this.#socket.writable) this.#end(call, lost);
     else if (request.length > messageBytes) {
