@@ -1,4 +1,5 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { Run } from "#api/kinds/run.ts";
 import { workspaceFinalizer } from "#api/labels.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
@@ -32,8 +33,11 @@ export class Workspaces {
   readonly #removing = new Set<string>();
   /** The preparation under way for a workspace, by UID: two Runs must not both find it new. */
   readonly #preparing = new Map<string, Promise<unknown>>();
+  /** When this process began, in milliseconds since the epoch. */
+  readonly #since: number;
 
   constructor(deps: AgentDeps, view: WorkspaceView) {
+    this.#since = deps.clock.now();
     this.#deps = deps;
     this.#view = view;
   }
@@ -98,12 +102,16 @@ export class Workspaces {
     const { items } = await client.of(runs).list({ namespace: self.namespace, fieldSelector });
     const made = parseTime(metadata.creationTimestamp) ?? 0;
     const bound = parseTime(status?.boundTime) ?? 0;
+    // Had a Run that this process claimed come as far as making the directory, we would know: it was cancelled or failed before.
+    const endedEarly = ({ status }: Run) =>
+      !isThere && status?.attempt === 1 && (parseTime(status.startTime) ?? 0) > this.#since;
     return items.some(
       (run) =>
         run.spec.workspace?.name === metadata.name &&
         run.status?.assignedPodUID === self.podUid &&
         isTerminal(run.status.phase) &&
         run.status.startTime !== undefined &&
+        !endedEarly(run) &&
         // Not a Run of an earlier workspace of that name. One that waited over the change was made before, and is told by clocks
         // that may differ; for all others it is the API server that says when both were made.
         ((parseTime(run.metadata.creationTimestamp) ?? 0) >= made || (parseTime(run.status.startTime) ?? 0) >= bound),

@@ -42,6 +42,20 @@ test("a workspace whose only Run ended before it began is new for the next one, 
   expect(await world.untilOver("next")).toMatchObject({ phase: "Succeeded" });
 });
 
+test("a workspace whose only Run was claimed and ended before it had a directory is new for the next one", async () => {
+  start();
+  await world.createWorkspace("ws");
+  const env = [{ name: "A", valueFrom: { secretKeyRef: { name: "none", key: "a" } } }];
+  await world.createRun("early", { workspace: { name: "ws" }, env });
+  await world.clock.advance(1000);
+  await world.assign("early");
+  expect(await world.untilOver("early")).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable" });
+  await note("ws", { lastUsedTime: timestamp(world.clock.now()) });
+  await world.createRun("next", { workspace: { name: "ws" } });
+  await world.assign("next");
+  expect(await world.untilOver("next")).toMatchObject({ phase: "Succeeded" });
+});
+
 test("a used workspace whose directory is gone is lost, also for an agent that did not see its use", async () => {
   start();
   await world.createWorkspace("ws");
