@@ -41,5 +41,5 @@ test.each(cases)("%s ends on real Pods as it does on the embedded cluster", asyn
   expect(await started.get(name)).toBeUndefined();
   const ref = { namespace: namespace.name, name };
   const ended = await until(client, workflowRuns, ref, ({ status }) => status?.completionTime !== undefined);
-  expect(shownOf(ended)).toMatchObject(each.expect);
+  expect(shownOf(ended), JSON.stringify(ended.status?.jobs)).toMatchObject(each.expect);
 });
