@@ -1,4 +1,5 @@
 import { podContainers } from "#api/pod-layout.ts";
+import { collectAfter } from "#kube/process/garbage.ts";
 import { StatusError, type Transport } from "#kube/transport.ts";
 import { LogUnavailableError, PodGoneError, PodLogUnreadableError } from "../logs/ports.ts";
 
@@ -74,6 +75,7 @@ async function* unbroken(bytes: AsyncIterable<Buffer>, pod: string): AsyncGenera
       });
       if (next.done) return;
       yield next.value;
+      collectAfter(next.value.length);
     }
   } finally {
     await iterator.return?.();

@@ -80,8 +80,15 @@ export class StoredLines {
   parts = 0;
 
   push(piece: Buffer): StoredLine[] {
-    const data = this.#rest.length === 0 ? piece : Buffer.concat([this.#rest, piece]);
     const found: StoredLine[] = [];
+    // Only the end of the line that waits is copied to it.
+    const rest = this.#rest.length === 0 ? 0 : piece.indexOf(newline) + 1 || piece.length;
+    if (rest > 0) this.#cut(Buffer.concat([this.#rest, piece.subarray(0, rest)]), found);
+    if (rest < piece.length) this.#cut(piece.subarray(rest), found);
+    return found;
+  }
+
+  #cut(data: Buffer, found: StoredLine[]): void {
     let start = 0;
     for (let end = data.indexOf(newline); end >= 0; end = data.indexOf(newline, start)) {
       this.parts += 1 + ((end - start) >> partBits);
@@ -95,7 +102,6 @@ export class StoredLines {
       this.#rest = Buffer.alloc(0);
       this.#skipping = true;
     }
-    return found;
   }
 
   #take(data: Buffer, start: number, end: number, found: StoredLine[]): void {

@@ -1,5 +1,6 @@
 /** A socket that carries frames. */
 import type { Duplex } from "node:stream";
+import { collectAfter } from "#kube/process/garbage.ts";
 import { encodeFrame, type Frame, FrameReader, frameBefore } from "#runtime/link/frames.ts";
 import { messageBytes } from "#runtime/proto/limits.ts";
 
@@ -14,6 +15,7 @@ export function carryFrames(socket: Duplex, receive: (frame: Frame) => void): Se
   const reader = new FrameReader(messageBytes);
   socket.on("error", () => {}); // `close` follows
   socket.on("data", (bytes: Buffer) => {
+    collectAfter(bytes.length);
     try {
       for (const frame of reader.push(bytes)) receive(frame);
     } catch {
@@ -28,6 +30,7 @@ export function carryFrames(socket: Duplex, receive: (frame: Frame) => void): Se
       process.nextTick(flush);
     }
     if (body === undefined || body.byteLength < copiedBytes) return socket.write(encodeFrame(head, body));
+    collectAfter(body.byteLength);
     socket.write(frameBefore(head, body.byteLength));
     return socket.write(body);
   };

@@ -9,10 +9,10 @@ import {
   paginateListObjectsV2,
   type S3Client,
 } from "@aws-sdk/client-s3";
+import { collecting } from "#kube/process/garbage.ts";
 import type { Measured } from "#stores/measure.ts";
 import { type ClientOptions, createS3Client } from "./client.ts";
 import { isMissing, storeError } from "./failures.ts";
-import { collecting } from "./garbage.ts";
 import { isUnsupported, Optional } from "./optional.ts";
 import { type BucketSpec, prefixOf } from "./place.ts";
 import { upload } from "./upload.ts";

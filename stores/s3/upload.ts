@@ -8,9 +8,9 @@ import {
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
+import { collecting } from "#kube/process/garbage.ts";
 import type { Measured } from "#stores/measure.ts";
 import { storeError } from "./failures.ts";
-import { collecting } from "./garbage.ts";
 import type { Optional } from "./optional.ts";
 import type { BucketSpec } from "./place.ts";
 
