@@ -1,4 +1,33 @@
-import { encodeRecord, type LogRecord, maxLineBytes, recordHead } from "./log-record.ts";
+import { dataViewOf, JsonStrings } from "./json-bytes.ts";
+import { checkLineBytes, encodeRecord, type LogRecord, maxLineBytes, recordHead } from "./log-record.ts";
+
+/**
+ * Whole lines of UTF-8 that follow each other in one stream, in place of a record for each: making those took most of the time of an
+ * agent. `seq` is that of the first, `end` that of the last. Each has to fit a record.
+ */
+export interface RecordBlock extends Pick<LogRecord, "run" | "attempt" | "seq" | "time"> {
+  readonly stream: "stdout" | "stderr";
+  /** With the newlines between them, without the last. */
+  readonly text: Uint8Array;
+  readonly end: number;
+}
+
+/** What an agent prints. */
+export type Printable = LogRecord | RecordBlock;
+
+/** The records that it stands for. */
+export function recordsIn(printable: Printable): LogRecord[] {
+  if (!("text" in printable)) return [printable];
+  const { text, seq, end: lastEnd, ...head } = printable;
+  let end = lastEnd - text.length - 1;
+  return Buffer.from(text)
+    .toString()
+    .split("\n")
+    .map((message, index) => {
+      end += Buffer.byteLength(message) + 1;
+      return { ...head, seq: seq + index, message, end };
+    });
+}
 
 /**
  * The lines for records, newlines included. Whole lines of one stream that came together share a line, as far as it goes: 1 MB of
@@ -7,73 +36,92 @@ import { encodeRecord, type LogRecord, maxLineBytes, recordHead } from "./log-re
  *
  * @throws RangeError as {@link encodeRecord} does
  */
-export function encodeRecords(records: readonly LogRecord[]): string {
-  const batch = new Batch();
-  let lines = "";
-  for (const record of records) if (!batch.add(record)) lines += batch.startWith(record);
-  return lines + batch.take();
-}
-
-/** Around the messages, with the largest `end` there can be. */
-const opening = '"messages":[';
-const closingBytes = `],"end":${Number.MAX_SAFE_INTEGER}}\n`.length;
-
-/** Records that will share a line. */
-class Batch {
-  #first: LogRecord | undefined;
-  #head = "";
-  #messages = "";
-  #count = 0;
-  /** Of the newest record. */
-  #end = 0;
-  /** Bytes that may still be added. */
-  #room = 0;
-
-  /** @returns false when the record has to have another line */
-  add(record: LogRecord): boolean {
-    const first = this.#first;
-    if (first === undefined || record.seq !== first.seq + this.#count || !isShareable(record)) return false;
-    if (record.time !== first.time || record.stream !== first.stream) return false;
-    if (record.run !== first.run || record.attempt !== first.attempt) return false;
-    if (record.message.length > this.#room) return false;
-    const json = JSON.stringify(record.message);
-    const own = Buffer.byteLength(record.message);
-    // With its comma. All that JSON adds is ASCII.
-    const bytes = own + json.length - record.message.length + 1;
-    // What was masked is as long as its mask in the line, but not in the stream: its record tells its own end.
-    if (bytes > this.#room || record.end !== this.#end + own + 1) return false;
-    this.#messages += `,${json}`;
-    this.#count++;
-    this.#room -= bytes;
-    this.#end = record.end;
-    return true;
+export function encodeRecords(records: readonly Printable[]): Buffer[] {
+  const lines = new Lines();
+  for (const record of records) {
+    if ("text" in record) lines.share(record);
+    else if (isShareable(record)) lines.share({ ...record, text: Buffer.from(record.message) });
+    else lines.alone(record);
   }
-
-  /** @returns the line of what was added before */
-  startWith(record: LogRecord): string {
-    const line = this.take();
-    this.#first = record;
-    this.#count = 1;
-    if (!isShareable(record)) {
-      this.#room = 0;
-      return line;
-    }
-    this.#head = recordHead(record) + opening;
-    this.#messages = JSON.stringify(record.message);
-    this.#end = record.end ?? 0;
-    this.#room = maxLineBytes - this.#head.length - Buffer.byteLength(this.#messages) - closingBytes;
-    return line;
-  }
-
-  /** The line; empty when nothing was added. */
-  take(): string {
-    const first = this.#first;
-    this.#first = undefined;
-    if (first === undefined) return "";
-    return this.#count === 1 ? encodeRecord(first) : `${this.#head}${this.#messages}],"end":${this.#end}}\n`;
-  }
+  return lines.end();
 }
 
 /** Whether a record is a line of text, whole and with a known end, so that nothing has to be said of it alone. */
-const isShareable = ({ partial, encoding, last, end, stream }: LogRecord): boolean =>
-  stream !== "system" && end !== undefined && !partial && encoding === undefined && !last;
+function isShareable(record: LogRecord): record is LogRecord & Pick<RecordBlock, "stream" | "end"> {
+  const { partial, encoding, last, end, stream, message } = record;
+  const isLine = !partial && encoding === undefined && !last && !message.includes("\n");
+  return isLine && stream !== "system" && end !== undefined;
+}
+
+/** Around the messages, with the largest `end` there can be. */
+const frameBytes = `"messages":[],"end":${Number.MAX_SAFE_INTEGER}}\n`.length;
+
+/** The messages of the open line, and one more that may not fit. Nothing stays in it between calls. */
+const messages = new JsonStrings(2 * maxLineBytes);
+
+class Lines {
+  readonly #closed: Buffer[] = [];
+  /** Of the open line: what its records have in common, how many there are, and the bytes that their messages may take. */
+  #head: RecordBlock | undefined;
+  #headText = "";
+  #count = 0;
+  #room = 0;
+  /** Where the newest record ends in its stream. */
+  #end = 0;
+
+  constructor() {
+    messages.size = 0;
+  }
+
+  alone(record: LogRecord): void {
+    this.#close();
+    this.#closed.push(Buffer.from(encodeRecord(record)));
+  }
+
+  share(block: RecordBlock): void {
+    const text = dataViewOf(block.text);
+    const begin = block.end - text.byteLength - 1;
+    if (!this.#goesOnWith(block, begin)) this.#open(block, block.seq);
+    for (let from = 0, seq = block.seq; from <= text.byteLength; seq++) {
+      const before = messages.size;
+      from = messages.addLine(text, from) + 1;
+      if (messages.size > this.#room) this.#open(block, seq, before);
+      this.#count++;
+      this.#end = begin + from;
+    }
+  }
+
+  end(): Buffer[] {
+    this.#close();
+    return this.#closed;
+  }
+
+  #goesOnWith({ run, attempt, seq, time, stream }: RecordBlock, begin: number): boolean {
+    const head = this.#head;
+    // What was masked is as long as its mask in the line, but not in the stream: its record tells its own end.
+    if (head === undefined || seq !== head.seq + this.#count || begin !== this.#end) return false;
+    return time === head.time && stream === head.stream && run === head.run && attempt === head.attempt;
+  }
+
+  /** @param bytes of the messages that belong to the line before */
+  #open(block: RecordBlock, seq: number, bytes = messages.size): void {
+    this.#close(bytes);
+    this.#head = { ...block, seq };
+    this.#headText = recordHead(this.#head);
+    this.#room = maxLineBytes - this.#headText.length - frameBytes + 1;
+  }
+
+  #close(bytes = messages.size): void {
+    if (this.#count > 0) {
+      const head = this.#headText + (this.#count === 1 ? '"message":' : '"messages":[');
+      const tail = `${this.#count === 1 ? "" : "]"},"end":${this.#end}}\n`;
+      const line = messages.shift(bytes, head.length, tail.length);
+      checkLineBytes(line.length);
+      line.write(head, "latin1");
+      line.write(tail, line.length - tail.length, "latin1");
+      this.#closed.push(line);
+    }
+    this.#head = undefined;
+    this.#count = 0;
+  }
+}

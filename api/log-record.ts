@@ -61,10 +61,15 @@ export function linePrefix(runUid: string): string {
 export function encodeRecord(record: LogRecord): string {
   const tail = `${record.partial ? ',"partial":true' : ""}${record.encoding ? `,"encoding":"${record.encoding}"` : ""}${record.end === undefined ? "" : `,"end":${record.end}`}${record.last ? ',"last":true' : ""}}\n`;
   const line = `${recordHead(record)}"message":${JSON.stringify(record.message)}${tail}`;
-  if (Buffer.byteLength(line) > maxLineBytes) {
-    throw new RangeError(`a log record of ${Buffer.byteLength(line)} bytes is over ${maxLineBytes}; cut its message`);
-  }
+  checkLineBytes(Buffer.byteLength(line));
   return line;
+}
+
+/** @throws RangeError for more than {@link maxLineBytes} */
+export function checkLineBytes(bytes: number): void {
+  if (bytes > maxLineBytes) {
+    throw new RangeError(`a log record of ${bytes} bytes is over ${maxLineBytes}; cut its message`);
+  }
 }
 
 /** What comes before the message. */

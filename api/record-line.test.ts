@@ -101,7 +101,7 @@ const output: fc.Arbitrary<readonly LogRecord[]> = fc
 test("records that share lines are read as what they were", () => {
   fc.assert(
     fc.property(output, (records) => {
-      const lines = encodeRecords(records).split(/(?<=\n)/);
+      const lines = encodeRecords(records).map(String);
       expect(lines.flatMap(recordsOf)).toEqual(records);
       for (const line of lines) expect(Buffer.byteLength(line)).toBeLessThanOrEqual(maxLineBytes);
       const read = lines.flatMap((line) => RecordLine.read(line));
@@ -118,11 +118,7 @@ test("short lines that came together share a line up to its full length, others 
     const end = (index + 1) * (message.length + 1);
     return { run: "u", attempt: 1, seq: index + 1, time: "t", stream: "stdout", message, end, ...more };
   };
-  const sizes = (records: readonly LogRecord[]) =>
-    encodeRecords(records)
-      .split("\n")
-      .slice(0, -1)
-      .map((text) => recordsOf(text).length);
+  const sizes = (records: readonly LogRecord[]) => encodeRecords(records).map((line) => recordsOf(String(line)).length);
   const many = Array.from({ length: 1000 }, (_, index) => line(index, "x".repeat(99)));
   expect(sizes(many)[0]).toBeGreaterThan(150);
   expect(sizes([0, 1, 2, 3].map((index) => line(index, "x".repeat(8000))))).toEqual([2, 2]);
@@ -140,11 +136,11 @@ test("short lines that came together share a line up to its full length, others 
 test("half a line is none, whatever comes after it", () => {
   fc.assert(
     fc.property(output, output, fc.nat(), (ones, others, at) => {
-      const [line = ""] = encodeRecords(ones).split("\n");
+      const [line = ""] = encodeRecords(ones).join("").split("\n");
       const half = line.slice(0, at % line.length);
       expect(RecordLine.read(half)).toEqual([]);
       // As the first half of a line that was broken off, and the line that came next.
-      const [next = ""] = encodeRecords(others).split("\n");
+      const [next = ""] = encodeRecords(others).join("").split("\n");
       if (half !== "") expect(RecordLine.read(half + next)).toEqual([]);
     }),
   );

@@ -37,7 +37,7 @@ class Printer {
       const end = this.#ends[stream];
       return { run: "run-a", attempt: 1, seq, time, stream, ...encodeMessage(Buffer.from(text)), end };
     });
-    const lines = encodeRecords(records);
+    const lines = encodeRecords(records).join("");
     this.#world.pod("p1").print(lines);
     return lines;
   }

@@ -43,25 +43,25 @@ const kept = (keeper: LogKeeper) => {
 
 test("an attempt without output leaves nothing in spool or store", async () => {
   const keeper = keeperWith();
-  keeper.copy([{ ...record, last: true }], "end\n");
+  keeper.copy([{ ...record, last: true }], [Buffer.from("end\n")]);
   await kept(keeper);
   expect([readdirSync(directory), await Array.fromAsync(store.list())]).toEqual([[], []]);
 });
 
 test("of a long log the newest lines are kept, and it reads the same before and after it is stored", async () => {
   const keeper = keeperWith();
-  for (const n of [1, 2, 3, 4, 5]) keeper.copy([record], `line ${n}\n`);
+  for (const n of [1, 2, 3, 4, 5]) keeper.copy([record], [Buffer.from(`line ${n}\n`)]);
   const before = await textOf(keeper);
   await kept(keeper);
   expect([before, await textOf(keeper), readdirSync(directory)]).toEqual(["line 3\nline 4\nline 5\n", before, []]);
 });
 
 test("the next agent goes on with the log of what still runs, and stores that of what is over", async () => {
-  keeperWith().copy([record], "one\n");
+  keeperWith().copy([record], [Buffer.from("one\n")]);
   const second = keeperWith();
   second.keepLeft(() => true, signal);
   await second.settled();
-  second.copy([record], "two\n");
+  second.copy([record], [Buffer.from("two\n")]);
   const third = keeperWith();
   third.keepLeft(() => false, signal);
   await third.settled();
@@ -76,7 +76,7 @@ test.each([
   const keeper = keeperWith({
     store: { ...store.logs, put: (...args) => (tries++ === 0 ? Promise.reject(error) : store.logs.put(...args)) },
   });
-  keeper.copy([record], "one\n");
+  keeper.copy([record], [Buffer.from("one\n")]);
   await kept(keeper);
   expect([(await Array.fromAsync(store.logs.list())).length, readdirSync(directory)]).toEqual([logs, []]);
 });
@@ -84,7 +84,7 @@ test.each([
 test("a spool that cannot be written to fails no Run", () => {
   const keeper = keeperWith();
   rmSync(directory, { recursive: true });
-  expect(() => keeper.copy([record], "one\n")).not.toThrow();
+  expect(() => keeper.copy([record], [Buffer.from("one\n")])).not.toThrow();
 });
 
 test.each(["cab", "abc", "bac"])("beyond the budget the oldest logs go, whatever their names: %s", async (order) => {

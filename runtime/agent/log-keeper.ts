@@ -1,5 +1,5 @@
 import { createGzip } from "node:zlib";
-import type { LogRecord } from "#api/log-record.ts";
+import type { Printable } from "#api/log-lines.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { LogSpool, OpenedLog } from "#runtime/logs/spool.ts";
 import { type LogStore, type LogTarget, mayHeal } from "#stores/port.ts";
@@ -34,13 +34,13 @@ export class LogKeeper {
   }
 
   /** Takes what the agent prints: masked records of one attempt, and their lines. */
-  readonly copy = ([first]: readonly LogRecord[], lines: string): void => {
+  readonly copy = ([first]: readonly Printable[], lines: readonly Uint8Array[]): void => {
     if (first === undefined) return;
     const { spool, logger } = this.#deps;
     const target = { runUid: first.run, attempt: first.attempt };
-    if (first.last && !spool.has(target)) return; // it has printed nothing, and costs nothing
+    if ("last" in first && !spool.has(target)) return; // it has printed nothing, and costs nothing
     try {
-      spool.append(target, lines);
+      spool.append(target, Buffer.concat(lines));
       this.#isSpoolFailing = false;
     } catch (error) {
       // Readers see the gap by the numbers of the records.

@@ -44,9 +44,8 @@ export class LogLimiter {
   /** Asks for one message of so many bytes. */
   admit(bytes: number, now: number): Admission {
     if (this.#full) return { record: false };
-    const { totalBytes, bytesPerSecond, burstBytes } = this.#limits;
-    this.#tokens = Math.min(burstBytes, this.#tokens + ((now - this.#refilledAt) * bytesPerSecond) / 1000);
-    this.#refilledAt = now;
+    const { totalBytes, burstBytes } = this.#limits;
+    this.#refill(now);
     // Once dropping, wait until half the burst is there again: otherwise drops and notices would alternate.
     const needed = this.#droppedRecords > 0 ? burstBytes / 2 : 0;
     if (this.#tokens < bytes || this.#tokens < needed) {
@@ -63,6 +62,19 @@ export class LogLimiter {
     this.#tokens -= bytes;
     this.#total += bytes;
     return { record: true, ...(before !== undefined && { notice: before }) };
+  }
+
+  /** Asks for several messages of so many bytes in all. @returns false, and takes nothing, unless all come without a notice */
+  admitAll(bytes: number, now: number): boolean {
+    this.#refill(now);
+    const fits = this.#droppedRecords === 0 && bytes <= Math.min(this.#tokens, this.#limits.totalBytes - this.#total);
+    return fits && this.admit(bytes, now).record;
+  }
+
+  #refill(now: number): void {
+    const { bytesPerSecond, burstBytes } = this.#limits;
+    this.#tokens = Math.min(burstBytes, this.#tokens + ((now - this.#refilledAt) * bytesPerSecond) / 1000);
+    this.#refilledAt = now;
   }
 
   /** What the log still has to say about dropped records, at the end of the stream. */

@@ -1,3 +1,5 @@
+import { bufferOf } from "#api/json-bytes.ts";
+
 const command = Buffer.from("::add-mask::");
 const newline = 10;
 
@@ -17,7 +19,7 @@ export class MaskCommands {
 
   /** @returns the output that can go on, and the values that are to be masked in it and from now on */
   push(chunk: Uint8Array, isLast = false): { readonly bytes: Uint8Array; readonly values: readonly string[] } {
-    const data = Buffer.concat([this.#held, chunk]);
+    const data = this.#held.length === 0 ? bufferOf(chunk) : Buffer.concat([this.#held, chunk]);
     const values: string[] = [];
     let until = isLast ? data.length : data.length - begun(data);
     for (let at = data.indexOf(command); at >= 0; ) {
@@ -29,7 +31,7 @@ export class MaskCommands {
       values.push(...valuesOf(data.toString("utf8", at + command.length, end < 0 ? undefined : end)));
       at = end < 0 ? end : data.indexOf(command, end);
     }
-    this.#held = data.subarray(until);
+    this.#held = Buffer.from(data.subarray(until));
     return { bytes: data.subarray(0, until), values };
   }
 }

@@ -15,6 +15,11 @@ export class Positions {
     this.#marks.push({ shown, written: taken });
   };
 
+  /** Whether a mask ends within the next so many shown bytes. */
+  hasMask(bytes: number): boolean {
+    return this.#marks.some(({ shown }) => shown > this.#shown && shown <= this.#shown + bytes);
+  }
+
   /** Goes on by so many shown bytes. @returns how many bytes the program had written there */
   advance(bytes: number): number {
     this.#shown += bytes;

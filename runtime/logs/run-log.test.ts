@@ -1,4 +1,5 @@
 import { Writable } from "node:stream";
+import fc from "fast-check";
 import { expect, test } from "vitest";
 import { type LogRecord, recordBytes } from "#api/log-record.ts";
 import { recordsOf } from "#api/record-line.ts";
@@ -126,6 +127,23 @@ test("drops of a program that ends are told", async () => {
     "system: 2 records (13 bytes) were dropped: the output was faster than 1 bytes a second",
     "end",
   ]);
+});
+
+test("lines that come together make the records that they make one by one, with masks and under limits", async () => {
+  const line = fc.constantFrom("", "plain", "is hunter2", "hunter2 hunter2", "\xff", "x".repeat(20_000));
+  const cap = fc.constantFrom(30, 30_000, 1e9);
+  const chunks = fc.array(fc.array(line, { maxLength: 6 }), { maxLength: 4 });
+  await fc.assert(
+    fc.asyncProperty(chunks, cap, cap, async (chunks, totalBytes, burstBytes) => {
+      const options = { secrets: ["hunter2"], limits: { totalBytes, burstBytes, bytesPerSecond: 1 } };
+      const [together, apart] = [setup(options), setup(options)];
+      const bytesOf = (lines: readonly string[]) => Buffer.from(lines.map((text) => `${text}\n`).join(""), "latin1");
+      await together.log.write("stdout", chunks.map(bytesOf));
+      for (const text of chunks.flat()) await apart.log.write("stdout", bytesOf([text]));
+      await Promise.all([together.log.end(), apart.log.end()]);
+      expect(together.sink.records).toEqual(apart.sink.records);
+    }),
+  );
 });
 
 test("a message of the platform with several lines becomes several records", async () => {

@@ -1,3 +1,4 @@
+import type { Printable } from "#api/log-lines.ts";
 import { encodeMessage, type LogRecord, type LogStream } from "#api/log-record.ts";
 import { timestamp } from "#api/time.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
@@ -6,7 +7,7 @@ import { MaskCommands } from "#runtime/logs/mask-commands.ts";
 import { Masker } from "#runtime/logs/masker.ts";
 import { Positions } from "#runtime/logs/positions.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
-import { LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
+import { apart, LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
 import { Tail } from "#runtime/logs/tail.ts";
 
 export interface RunLogOptions {
@@ -68,20 +69,27 @@ export class RunLog {
   /**
    * Takes output. Resolves when all of it that makes records has left this process.
    *
+   * @param bytes a chunk, or several that follow each other
    * @param time when it was written, in milliseconds since the epoch; default: now.
    * @param offset bytes of the stream before it; asked for with the first output only, because the rest follows without gaps
    */
   async write(
     stream: "stdout" | "stderr",
-    bytes: Uint8Array,
+    bytes: Uint8Array | readonly Uint8Array[],
     time = this.#options.clock.now(),
     offset = 0,
   ): Promise<void> {
     const { masker, splitter, positions } = this.#streams[stream];
     positions.begin(offset);
-    const shown = masker.push(this.#options.onMasks ? await this.#obey(stream, bytes) : bytes);
-    if (stream === "stderr") this.#tail.push(shown);
-    await this.#send(stream, splitter.push(shown), time);
+    const chunks = [bytes].flat();
+    if (this.#options.onMasks)
+      for (const [index, chunk] of chunks.entries()) chunks[index] = await this.#obey(stream, chunk);
+    const pieces = chunks.flatMap((chunk) => {
+      const shown = masker.push(chunk);
+      if (stream === "stderr") this.#tail.push(shown);
+      return splitter.push(shown);
+    });
+    await this.#send(stream, pieces, time);
     this.#scheduleFlush();
   }
 
@@ -102,7 +110,7 @@ export class RunLog {
   /** Says something in the name of the platform. */
   async system(message: string): Promise<void> {
     const splitter = new LineSplitter();
-    const pieces = [...splitter.push(Buffer.from(`${message}\n`))];
+    const pieces = splitter.push(Buffer.from(`${message}\n`)).flatMap(apart);
     const now = timestamp(this.#options.clock.now());
     await this.#emit(pieces.map((piece) => this.#record("system", piece, now)));
   }
@@ -154,22 +162,39 @@ export class RunLog {
   }
 
   async #send(stream: "stdout" | "stderr", pieces: readonly Piece[], time: number): Promise<void> {
-    const records: LogRecord[] = [];
     const at = timestamp(time);
     const now = this.#options.clock.monotonic();
-    for (const piece of pieces) {
-      // The newline counts, so that a flood of empty lines has its cost too.
-      const { record, notice } = this.#limiter.admit(piece.bytes.length + 1, now);
-      if (notice !== undefined)
-        records.push(this.#record("system", { bytes: Buffer.from(notice), partial: false }, at));
-      const end = this.#streams[stream].positions.advance(piece.bytes.length + (piece.partial ? 0 : 1));
-      if (record) records.push(this.#record(stream, piece, at, end));
-    }
-    await this.#emit(records);
+    await this.#emit(
+      pieces.flatMap(
+        (piece) =>
+          this.#block(stream, piece, at, now) ?? apart(piece).flatMap((one) => this.#records(stream, one, at, now)),
+      ),
+    );
+  }
+
+  /** All lines of a piece at once; undefined when one of them needs more than its text. */
+  #block(stream: "stdout" | "stderr", { bytes: text, lines }: Piece, time: string, now: number): Printable | undefined {
+    const { positions } = this.#streams[stream];
+    const size = text.length + 1;
+    if (lines === undefined || positions.hasMask(size) || !this.#limiter.admitAll(size, now)) return undefined;
+    const { runUid: run, attempt } = this.#options;
+    const seq = this.#seq + 1;
+    this.#seq += lines;
+    return { run, attempt, seq, time, stream, text, end: positions.advance(size) };
+  }
+
+  /** The record of a piece, unless it is over the limits, and before it what is to be said of those. */
+  #records(stream: "stdout" | "stderr", piece: Piece, time: string, now: number): LogRecord[] {
+    // The newline counts, so that a flood of empty lines has its cost too.
+    const { record, notice } = this.#limiter.admit(piece.bytes.length + 1, now);
+    const end = this.#streams[stream].positions.advance(piece.bytes.length + (piece.partial ? 0 : 1));
+    const said =
+      notice === undefined ? [] : [this.#record("system", { bytes: Buffer.from(notice), partial: false }, time)];
+    return record ? [...said, this.#record(stream, piece, time, end)] : said;
   }
 
   /** Whoever learns that output was taken drops it, so it must be where a crash of this process does not reach. */
-  async #emit(records: readonly LogRecord[]): Promise<void> {
+  async #emit(records: readonly Printable[]): Promise<void> {
     if (records.length === 0) return;
     await this.#options.sink.write(records);
     await this.#options.sink.flush?.();

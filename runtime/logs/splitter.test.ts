@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { encodeMessage, encodeRecord, maxMessageBytes } from "#api/log-record.ts";
-import { LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
+import { apart, LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
 
 function split(chunks: Iterable<Uint8Array>): Piece[] {
   const splitter = new LineSplitter();
   const pieces: Piece[] = [];
   for (const chunk of chunks) pieces.push(...splitter.push(chunk));
-  return [...pieces, ...splitter.end()];
+  return [...pieces, ...splitter.end()].flatMap(apart);
 }
 
 const shown = (pieces: readonly Piece[]) =>

@@ -1,15 +1,31 @@
 import { isUtf8 } from "node:buffer";
+import { bufferOf, dataViewOf, jsonBytes, jsonCost } from "#api/json-bytes.ts";
 import { maxMessageBytes } from "#api/log-record.ts";
 
-/** What one record will hold. */
+/** What one record will hold, or a record for each of its `lines`. */
 export interface Piece {
   /** Without the newline. */
   readonly bytes: Uint8Array;
   /** No newline follows: the line goes on in the next piece, or the stream ended without one. */
   readonly partial: boolean;
+  /** Of more than one whole line of UTF-8, with the newlines between them: how many they are. */
+  readonly lines?: number;
 }
 
 const newline = 0x0a;
+
+/** A piece for each record. */
+export function apart(piece: Piece): Piece[] {
+  if (piece.lines === undefined) return [piece];
+  const data = bufferOf(piece.bytes);
+  let start = 0;
+  return Array.from({ length: piece.lines }, () => {
+    const end = data.indexOf(newline, start);
+    const bytes = data.subarray(start, end < 0 ? data.length : end);
+    start = end + 1;
+    return { bytes, partial: false };
+  });
+}
 
 /**
  * Cuts one stream of output into lines, and lines into pieces that fit a record. Nothing is lost or added: joining the pieces,
@@ -27,7 +43,7 @@ export class LineSplitter {
 
   /** Takes a chunk; returns the pieces that are complete now. */
   push(chunk: Uint8Array): Piece[] {
-    const data = viewOf(chunk);
+    const data = bufferOf(chunk);
     const pieces: Piece[] = [];
     // Only the end of the line that waits is copied to it.
     const rest = this.#pending.length === 0 ? 0 : data.indexOf(newline) + 1 || data.length;
@@ -37,14 +53,30 @@ export class LineSplitter {
   }
 
   #cut(data: Buffer, pieces: Piece[]): void {
+    const isText = isUtf8(data.subarray(0, data.lastIndexOf(newline) + 1));
     let start = 0;
+    /** Whole lines before `start` that are in no piece yet, and where they begin. */
+    let lines = 0;
+    let first = 0;
+    const pushLines = () => {
+      if (lines > 0)
+        pieces.push({ bytes: data.subarray(first, start - 1), partial: false, ...(lines > 1 && { lines }) });
+      lines = 0;
+    };
     for (let end = data.indexOf(newline); end >= 0; end = data.indexOf(newline, start)) {
-      start = cutFull(data, start, end, pieces);
-      pieces.push({ bytes: data.subarray(start, end), partial: false });
+      if (isText && (end - start <= shortBytes || jsonFits(data, start, end))) {
+        if (lines++ === 0) first = start;
+      } else {
+        pushLines();
+        const rest = cutFull(data, start, end, pieces);
+        pieces.push({ bytes: data.subarray(rest, end), partial: false });
+      }
       start = end + 1;
     }
+    pushLines();
     start = cutFull(data, start, data.length, pieces);
-    this.#pending = data.subarray(start);
+    // A copy, or the chunk would be kept for as long as the program is silent.
+    this.#pending = Buffer.from(data.subarray(start));
   }
 
   /**
@@ -68,8 +100,6 @@ export class LineSplitter {
     return [{ bytes, partial: true }];
   }
 }
-
-const viewOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
 /** Moves full pieces of `data[start, end)` to `pieces`; what remains fits into one piece. Returns where it starts. */
 function cutFull(data: Buffer, start: number, end: number, pieces: Piece[]): number {
@@ -102,17 +132,9 @@ function pieceLength(data: Buffer, start: number, end: number): number {
   return end - start <= binary ? end - start : betweenCharacters(data, start, start + binary) - start;
 }
 
-/** Whether the JSON form of a text fits a message, whatever the encoding of its bytes is: of latin1 it has as many characters. */
-function jsonFits(data: Buffer, start: number, end: number): boolean {
-  const fits = end - start <= maxMessageBytes;
-  return fits && JSON.stringify(data.toString("latin1", start, end)).length - 2 <= maxMessageBytes;
-}
-
-/** Bytes that JSON needs for a byte of UTF-8 text. */
-function jsonCost(byte: number): number {
-  if (byte >= 0x20) return byte === 0x22 || byte === 0x5c ? 2 : 1;
-  return byte >= 0x08 && byte <= 0x0d && byte !== 0x0b ? 2 : 6;
-}
+/** Whether the JSON form of a text fits a message. */
+const jsonFits = (data: Buffer, start: number, end: number): boolean =>
+  end - start <= maxMessageBytes && jsonBytes(dataViewOf(data.subarray(start, end))) <= maxMessageBytes;
 
 /** `at`, or up to three bytes before it when a character would be cut there. */
 function betweenCharacters(data: Buffer, start: number, at: number): number {

@@ -51,7 +51,7 @@ export class LogSpool {
   }
 
   /** @throws an error of the disk */
-  append(target: LogTarget, lines: string): void {
+  append(target: LogTarget, lines: Uint8Array): void {
     const path = this.#path(target);
     const log = this.#logs.get(path) ?? { ...target, bytes: 0 };
     this.#logs.set(path, log);
@@ -60,7 +60,7 @@ export class LogSpool {
       log.bytes = 0;
     }
     appendFileSync(path, lines, { mode: 0o600 });
-    log.bytes += Buffer.byteLength(lines);
+    log.bytes += lines.length;
   }
 
   /** The lines of an attempt; they can be read to their end also when they are removed meanwhile. */

@@ -1,6 +1,5 @@
 import type { Writable } from "node:stream";
-import { encodeRecords } from "#api/log-lines.ts";
-import type { LogRecord } from "#api/log-record.ts";
+import { encodeRecords, type Printable } from "#api/log-lines.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
 
 /**
@@ -13,7 +12,7 @@ export function createStreamSink(stream: Writable, copy: Copy = () => {}): LogSi
   return new StreamSink(stream, copy);
 }
 
-type Copy = (records: readonly LogRecord[], lines: string) => void;
+type Copy = (records: readonly Printable[], lines: readonly Buffer[]) => void;
 
 class StreamSink implements LogSink {
   readonly #stream: Writable;
@@ -31,11 +30,14 @@ class StreamSink implements LogSink {
     stream.on("close", () => this.#break(new Error("the log stream is closed")));
   }
 
-  async write(records: readonly LogRecord[]): Promise<void> {
+  async write(records: readonly Printable[]): Promise<void> {
     if (this.#broken !== undefined) throw this.#broken;
     const lines = encodeRecords(records);
     this.#copy(records, lines);
-    if (this.#stream.write(lines)) return;
+    this.#stream.cork();
+    const hasRoom = lines.map((line) => this.#stream.write(line)).at(-1) ?? true;
+    this.#stream.uncork();
+    if (hasRoom) return;
     this.#room ??= Promise.withResolvers<void>();
     await this.#room.promise;
   }

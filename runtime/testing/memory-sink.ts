@@ -1,3 +1,4 @@
+import { type Printable, recordsIn } from "#api/log-lines.ts";
 import { encodeRecord, type LogRecord } from "#api/log-record.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
 
@@ -5,8 +6,8 @@ import type { LogSink } from "#runtime/logs/sink.ts";
 export class MemorySink implements LogSink {
   readonly records: LogRecord[] = [];
 
-  async write(records: readonly LogRecord[]): Promise<void> {
-    for (const record of records) {
+  async write(records: readonly Printable[]): Promise<void> {
+    for (const record of records.flatMap(recordsIn)) {
       encodeRecord(record);
       this.records.push(record);
     }

@@ -1,7 +1,7 @@
 /** For each target, code with a fault in it: a target that does not find it would find nothing in ours either. */
 
 import { parseDuration } from "#api/duration.ts";
-import { encodeRecords } from "#api/log-lines.ts";
+import { recordsIn } from "#api/log-lines.ts";
 import { wholeNumber } from "#api/quantity.ts";
 import { RecordLine } from "#api/record-line.ts";
 import { parseTime } from "#api/time.ts";
@@ -133,7 +133,8 @@ export const plants: Readonly<Record<string, Target>> = {
   }),
   "spaces at the end of a line are lost": printedOutput({
     ...realRecords,
-    encode: (records) => encodeRecords(records.map((one) => ({ ...one, message: one.message.trimEnd() }))),
+    encode: (records) =>
+      realRecords.encode(records.flatMap(recordsIn).map((one) => ({ ...one, message: one.message.trimEnd() }))),
   }),
   "a cursor goes on one record too late": cursors((run, text) => {
     const place = decodeCursor(run, text);

@@ -1,3 +1,4 @@
+import { recordsIn } from "#api/log-lines.ts";
 import { encodeRecord } from "#api/log-record.ts";
 import { podVolumes } from "#api/pod-layout.ts";
 import { type Files, FilesError } from "#files/port.ts";
@@ -129,7 +130,7 @@ export class SimNode {
         sink: {
           write: (records) =>
             life.call("sink.write", async () => {
-              for (const record of records) request.onOutput(Buffer.from(encodeRecord(record)));
+              for (const record of records.flatMap(recordsIn)) request.onOutput(Buffer.from(encodeRecord(record)));
             }),
         },
         self: flags.self,

@@ -51,7 +51,7 @@ export function recording(
       const seq = first + index;
       return { ...base, seq, time, stream: "stdout" as const, message, end: seq * (messageBytes + 1) };
     };
-    store(encodeRecords(Array.from({ length: size }, record)));
+    store(encodeRecords(Array.from({ length: size }, record)).join(""));
   }
   const time = timestamp(beginMs + count / 100);
   if (end) store(encodeRecord({ ...base, seq: records + 1, time, stream: "system", message: "", last: true }));

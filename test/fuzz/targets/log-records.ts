@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { encodeRecords } from "#api/log-lines.ts";
+import { encodeRecords, type Printable } from "#api/log-lines.ts";
 import {
   encodeMessage,
   type LogRecord,
@@ -25,17 +25,16 @@ const record = (fields: Partial<LogRecord> = {}): LogRecord => ({
   message: "hello",
   ...fields,
 });
+const encoded = (records: readonly Printable[]) => encodeRecords(records).join("");
 const lines = [
   record({ end: 6 }),
   record({ stream: "stderr", message: 'quoted "text" \\ and é\t', partial: true, end: 30, seq: 9 }),
   record({ message: "/4A=", encoding: "base64", end: 3, attempt: 2 }),
   record({ stream: "system", message: "", last: true }),
   record({ run: foreign, message: linePrefix(own) }),
-].map((one) => encodeRecords([one]));
+].map((one) => encoded([one]));
 lines.push(
-  encodeRecords(
-    ["a", "", 'b"\\', "é"].map((message, n) => record({ message, seq: n + 1, end: [2, 3, 7, 10][n] ?? 0 })),
-  ),
+  encoded(["a", "", 'b"\\', "é"].map((message, n) => record({ message, seq: n + 1, end: [2, 3, 7, 10][n] ?? 0 }))),
 );
 const tokens = [
   '"',
@@ -57,13 +56,13 @@ const tokens = [
 
 /** How the agent makes lines of what a program prints, and how they are read. */
 export interface Records {
-  encode(records: readonly LogRecord[]): string;
+  encode(records: readonly Printable[]): string;
   /** A reader that takes all of a line as JSON. */
   decode(line: string): readonly LogRecord[];
   read(line: string): readonly RecordLine[];
 }
 
-export const realRecords: Records = { encode: encodeRecords, decode: parsed, read: (line) => RecordLine.read(line) };
+export const realRecords: Records = { encode: encoded, decode: parsed, read: (line) => RecordLine.read(line) };
 
 function parsed(line: string): LogRecord[] {
   if (!line.startsWith(recordOpening)) return [];
@@ -123,7 +122,7 @@ function isWritten(records: readonly LogRecord[], line: string): boolean {
   try {
     const isBase64 = ({ encoding, message }: LogRecord) =>
       encoding === undefined || Buffer.from(message, "base64").toString("base64") === message;
-    return records.length > 0 && records.every(hasFields) && records.every(isBase64) && encodeRecords(records) === line;
+    return records.length > 0 && records.every(hasFields) && records.every(isBase64) && encoded(records) === line;
   } catch {
     return false;
   }
@@ -152,11 +151,15 @@ export const printedOutput = ({ encode, decode, read }: Records = realRecords) =
       pieces.push(...splitter.end());
       let hasBytes = false;
       let end = 0;
-      const records = pieces.map(({ bytes, partial }, index) => {
+      let seq = 1;
+      const records = pieces.map(({ bytes, partial, lines }): Printable => {
         const message = encodeMessage(bytes);
         hasBytes ||= message.encoding !== undefined;
         end += bytes.length + (partial ? 0 : 1);
-        return record({ ...message, seq: index + 1, end, ...(partial && { partial }) });
+        const first = record({ ...message, seq, end, ...(partial && { partial }) });
+        seq += lines ?? 1;
+        const { run, attempt, time } = first;
+        return lines === undefined ? first : { run, attempt, seq: first.seq, time, stream: "stdout", text: bytes, end };
       });
       const text = encode(records);
       assert(text === "" || text.endsWith("\n"), "lines are whole");

@@ -1,0 +1,91 @@
+/** Strings of JSON, written from UTF-8 to UTF-8 without a text of JavaScript in between. */
+
+const newline = 0x0a;
+
+/** How JSON writes each byte. */
+const written = Array.from({ length: 0x100 }, (_, byte) =>
+  Buffer.from(JSON.stringify(String.fromCharCode(byte)).slice(1, -1), "latin1"),
+);
+
+/** Whether none of four bytes is a control, quote or backslash: `hasless` and `haszero` of Sean Anderson's Bit Twiddling Hacks. */
+function isPlain(word: number): boolean {
+  const quotes = word ^ 0x22222222;
+  const backslashes = word ^ 0x5c5c5c5c;
+  const borrowed = (word - 0x20202020) | (quotes - 0x01010101) | (backslashes - 0x01010101);
+  return (borrowed & ~word & 0x80808080) === 0;
+}
+
+/** The same memory. */
+export const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+
+/** The same memory. */
+export const dataViewOf = (bytes: Uint8Array): DataView =>
+  new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+
+/** Bytes that JSON needs for a byte of UTF-8 text. */
+export const jsonCost = (byte: number): number => (written[byte] as Buffer).length;
+
+/** Bytes that JSON needs for a text, without the quotes. */
+export function jsonBytes(text: DataView): number {
+  const length = text.byteLength;
+  let bytes = length;
+  for (let at = 0; at < length; ) {
+    if (at + 4 <= length && isPlain(text.getInt32(at, true))) at += 4;
+    else bytes += jsonCost(text.getUint8(at++)) - 1;
+  }
+  return bytes;
+}
+
+/** A list of strings that is being written, each with a comma after it. */
+export class JsonStrings {
+  /** In bytes. */
+  size = 0;
+  readonly #bytes: Buffer;
+  readonly #view: DataView;
+
+  constructor(maxBytes: number) {
+    this.#bytes = Buffer.allocUnsafeSlow(maxBytes);
+    this.#view = dataViewOf(this.#bytes);
+  }
+
+  /**
+   * Adds the line of a text that begins at `from`, as `JSON.stringify` writes it.
+   *
+   * @returns where the line ends: at its newline, or with the text
+   * @throws RangeError when there is no room
+   */
+  addLine(text: DataView, from: number): number {
+    const view = this.#view;
+    const length = text.byteLength;
+    let size = this.size;
+    let at = from;
+    view.setUint8(size++, 0x22);
+    while (at < length) {
+      // Four at a time are three times as fast.
+      const word = at + 4 <= length ? text.getInt32(at, true) : 0;
+      if (isPlain(word)) {
+        view.setInt32(size, word, true);
+        size += 4;
+        at += 4;
+        continue;
+      }
+      const byte = text.getUint8(at);
+      if (byte === newline) break;
+      const sequence = written[byte] as Buffer;
+      for (let index = 0; index < sequence.length; index++) view.setUint8(size++, sequence[index] as number);
+      at++;
+    }
+    view.setUint16(size, 0x222c);
+    this.size = size + 2;
+    return at;
+  }
+
+  /** Takes the strings that lie within the first so many bytes out. @returns them, with commas between, and room before and after */
+  shift(bytes: number, before: number, after: number): Buffer {
+    const json = Buffer.allocUnsafe(before + bytes - 1 + after);
+    this.#bytes.copy(json, before, 0, bytes - 1);
+    this.#bytes.copyWithin(0, bytes, this.size);
+    this.size -= bytes;
+    return json;
+  }
+}
