@@ -157,7 +157,8 @@ export interface ExecutorClient {
 
   /**
    * Delivers the events from `fromSeq` on (0 or 1: all that are retained), one at a time and in order, and resolves after
-   * `onEvent` has taken the `exited` event, or when `signal` is aborted (no error then).
+   * `onEvent` has taken the `exited` event, or when `signal` is aborted (no error then). `hasNext` tells that another event
+   * follows at once.
    *
    * An event counts as taken when the promise of `onEvent` resolves; where `taken` is given, when that names it or a later
    * one. Taken output may be dropped by the executor. Output that is not taken is never dropped: beyond a bound the program is
@@ -169,7 +170,7 @@ export interface ExecutorClient {
   watch(
     id: ExecutionId,
     fromSeq: number,
-    onEvent: (event: ExecutionEvent) => void | Promise<void>,
+    onEvent: (event: ExecutionEvent, hasNext?: boolean) => void | Promise<void>,
     signal?: AbortSignal,
     taken?: () => number,
   ): Promise<void>;

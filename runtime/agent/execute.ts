@@ -87,9 +87,9 @@ export async function follow(
       deps.executor.watch(
         id,
         printed.upTo + 1,
-        (event) => {
+        (event, hasNext) => {
           if (event.kind === "exited") exit = event.exit;
-          return printed.take(event);
+          return printed.take(event, hasNext);
         },
         signal,
         () => printed.upTo,

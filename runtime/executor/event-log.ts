@@ -1,9 +1,6 @@
 /** What happened in one execution, kept until the reader has taken it. Pure; used by the executor and its simulated double. */
 import type { ExecutionEvent, ExecutionExit, OutputStream } from "#runtime/executor-client.ts";
-import { eventCost, outputChunkBytes } from "#runtime/proto/limits.ts";
-
-/** Output that comes within so many milliseconds may become one event: nobody has to know more exactly when it was written. */
-const togetherMs = 5;
+import { eventCost, outputChunkBytes, togetherMs } from "#runtime/proto/limits.ts";
 
 /**
  * Events in order of arrival, numbered from 1. Nothing is dropped before it is acknowledged; instead the log says when it

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import { deliver, type Reader } from "#runtime/executor/watch.ts";
+import { outputChunkBytes } from "#runtime/proto/limits.ts";
 
 const clock = new VirtualClock();
 
@@ -118,7 +119,7 @@ test("small pieces that follow each other closely travel together, after a short
   await time.elapse(5);
   expect(messages).toEqual([1, 3]);
   await write(10);
-  await write(70_000);
+  await write(270_000);
   expect(messages).toEqual([1, 3, 2]);
   await time.elapse(1000);
   await write(10); // long after the last message nothing is held back
@@ -129,4 +130,24 @@ test("small pieces that follow each other closely travel together, after a short
   expect(messages).toEqual([1, 3, 2, 1, 2]);
   expect(seen).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
   expect(time.pending).toBe(0);
+});
+
+test("what fills the pipe is gathered also after a silence, but not beyond what pauses the program", async () => {
+  const time = new VirtualClock();
+  const log = new EventLog(3 * outputChunkBytes, () => {});
+  const { port, messages, stop } = reader();
+  const end = deliver(log, 0, port, () => true, time);
+  const write = async () => {
+    log.output(1, "stdout", new Uint8Array(outputChunkBytes));
+    await time.settle();
+  };
+  await write();
+  expect(messages).toEqual([]);
+  await time.elapse(5);
+  expect(messages).toEqual([1]);
+  await write();
+  await write();
+  expect(messages).toEqual([1, 2]);
+  stop.abort();
+  expect(await end).toBe("gone");
 });

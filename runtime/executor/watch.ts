@@ -2,6 +2,7 @@
 import type { Clock } from "#kube/ports.ts";
 import type { EventLog } from "#runtime/executor/event-log.ts";
 import type { ExecutionEvent } from "#runtime/executor-client.ts";
+import { outputChunkBytes, retainedBytes } from "#runtime/proto/limits.ts";
 
 export interface Reader {
   /** False: it has enough for now; `drained` tells when it takes more. */
@@ -18,14 +19,13 @@ export interface Reader {
  */
 export type WatchEnd = "complete" | "gone" | "overtaken";
 
-/** Several small events travel in one message of about this size. */
-const messageBytes = 64 * 1024;
+/** Events travel together in a message of up to about this size: what a reader takes at once, it prints at once. */
+const messageBytes = retainedBytes;
 /**
- * A program that writes many small pieces would cost a message each; within this time after a message they are gathered, unless
- * there is plenty, or the end. The delay is far below what anybody who follows a log would see.
+ * A program that writes much would cost a message for each piece. Within this time after a message, or after a piece that filled the
+ * pipe, they are gathered, unless there is a whole message, or the end. The delay is far below what anybody who follows a log would see.
  */
 const gatherMs = 5;
-const plentyBytes = 64 * 1024;
 
 /** @param known whether the execution is still in the table; asked again after each wait. */
 export async function deliver(
@@ -47,7 +47,8 @@ export async function deliver(
         if (log.ended) return "complete";
         const before = log.totalCost;
         await log.changed();
-        await gather(log, before, lastSent + gatherMs - clock.monotonic(), reader, clock);
+        const isBusy = log.totalCost - before >= outputChunkBytes;
+        await gather(log, before, isBusy ? gatherMs : lastSent + gatherMs - clock.monotonic(), reader, clock);
         continue;
       }
       const events = log.read(seq, messageBytes);
@@ -69,6 +70,7 @@ async function gather(log: EventLog, before: number, ms: number, reader: Reader,
     open = false;
     log.wake();
   });
-  while (open && !log.ended && !reader.gone.aborted && log.totalCost - before < plentyBytes) await log.changed();
+  const mayGrow = () => !log.ended && !log.full && log.totalCost - before < messageBytes;
+  while (open && mayGrow() && !reader.gone.aborted) await log.changed();
   cancel();
 }

@@ -19,7 +19,8 @@ import {
 import type { CallError, Channel } from "#runtime/link/channel.ts";
 import { eventFromWire, idToWire, killCauseToWire, requestToWire, summaryFromWire } from "#runtime/proto/convert.ts";
 import { services } from "#runtime/proto/gen/schema.gen.ts";
-import { acknowledgeEveryBytes, eventCost } from "#runtime/proto/limits.ts";
+import { KeptEvents } from "#runtime/proto/kept-events.ts";
+import { acknowledgeEveryBytes } from "#runtime/proto/limits.ts";
 import { fromMicros } from "#runtime/proto/time.ts";
 
 const { Execute, Watch, Acknowledge, List, Cancel, Forget, Input, Health } = services.Runtime;
@@ -71,27 +72,30 @@ export class RemoteExecutor implements ExecutorClient {
   async watch(
     id: ExecutionId,
     fromSeq: number,
-    onEvent: (event: ExecutionEvent) => void | Promise<void>,
+    onEvent: (event: ExecutionEvent, hasNext?: boolean) => void | Promise<void>,
     signal?: AbortSignal,
     taken?: () => number,
   ): Promise<void> {
     if (signal?.aborted) return;
-    const acknowledge = this.#acknowledger(id);
+    const kept = new KeptEvents();
     let complete = false;
     let failed: { readonly error: unknown } | undefined;
     try {
       // Reading the stream only between events is what carries back-pressure to the program.
       for await (const message of this.#channel.stream(Watch, { ...idToWire(id), fromSeq }, signal)) {
-        for (const wire of message.events) {
+        for (const [index, wire] of message.events.entries()) {
           if (signal?.aborted) return;
           const event = eventFromWire(wire);
           try {
-            await onEvent(event);
+            await onEvent(event, index + 1 < message.events.length);
           } catch (error) {
             failed = { error };
             throw error;
           }
-          acknowledge(event, taken?.() ?? event.seq);
+          kept.add(event);
+          const upTo = taken?.() ?? event.seq;
+          // A lost acknowledgement is made good by the next one.
+          if (kept.cost >= acknowledgeEveryBytes && kept.drop(upTo)) this.acknowledge(id, upTo).catch(() => {});
           complete ||= event.kind === "exited";
         }
       }
@@ -133,17 +137,6 @@ export class RemoteExecutor implements ExecutorClient {
       if (error.code === status.FAILED_PRECONDITION) throw new StillRunningError(id, { cause: error });
       return unavailable(error);
     });
-  }
-
-  /** Tells the executor now and then what it need not keep. A lost acknowledgement is made good by the next one. */
-  #acknowledger(id: ExecutionId): (event: ExecutionEvent, taken: number) => void {
-    let cost = 0;
-    return (event, taken) => {
-      cost += eventCost(event);
-      if (cost < acknowledgeEveryBytes) return;
-      cost = 0;
-      this.acknowledge(id, taken).catch(() => {});
-    };
   }
 }
 

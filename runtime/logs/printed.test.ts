@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
-import { acknowledgeEveryBytes } from "#runtime/proto/limits.ts";
+import { outputChunkBytes, retainedBytes } from "#runtime/proto/limits.ts";
 import { MemorySink } from "#runtime/testing/memory-sink.ts";
 import { defaultLogLimits } from "./limits.ts";
 import { Printed } from "./printed.ts";
@@ -16,7 +16,12 @@ function setup() {
     await printed.take({ kind: "output", seq, offset, stream, time: 0, bytes: Buffer.from(text) });
     return printed.upTo;
   }
-  return { take, lines: () => sink.records.filter(({ stream }) => stream === "stdout").map(({ message }) => message) };
+  return {
+    printed,
+    sink,
+    take,
+    lines: () => sink.records.filter(({ stream }) => stream === "stdout").map(({ message }) => message),
+  };
 }
 
 test("events have to come again from the one in which the open line began", async () => {
@@ -33,9 +38,35 @@ test("events have to come again from the one in which the open line began", asyn
   await expect(take(6, 8, "gap")).rejects.toThrow("event 6 begins at byte 8, and not 7");
 });
 
+test("lines stay whole when each event of a program that prints a lot ends within one", async () => {
+  const { take, lines } = setup();
+  const output = `${"x".repeat(99)}\n`.repeat(10_000);
+  for (let at = 0, seq = 1; at < output.length; at += outputChunkBytes, seq++) {
+    expect(await take(seq, at, output.slice(at, at + outputChunkBytes))).toBeGreaterThanOrEqual(seq - 1);
+  }
+  expect(new Set(lines())).toEqual(new Set(["x".repeat(99)]));
+});
+
+test("events that follow at once are printed together, and come again from the one in which the open line began", async () => {
+  const { printed, sink } = setup();
+  const output = (seq: number, offset: number, text: string, time: number) =>
+    ({ kind: "output", seq, offset, stream: "stdout", time, bytes: Buffer.from(text) }) as const;
+  await printed.take(output(1, 0, "a\nb", 0), true);
+  await printed.take(output(2, 3, "\nc", 1), true);
+  await printed.take(output(2, 3, "\nc", 1), true);
+  expect([printed.upTo, sink.records]).toEqual([0, []]);
+  await printed.take(output(3, 5, "c", 2));
+  expect(printed.upTo).toBe(1);
+  await printed.take(output(4, 6, "\n", 1000), true);
+  await printed.take(output(5, 7, "d\n", 2000));
+  expect(printed.upTo).toBe(5);
+  const seconds = sink.records.map(({ message, time }) => `${message} ${Date.parse(time) / 1000}`);
+  expect(seconds).toEqual(["a 0", "b 0", "cc 1", "d 2"]);
+});
+
 test("a line that stays open does not hold up a program that prints a lot elsewhere", async () => {
   const { take, lines } = setup();
   await take(1, 0, "prompt");
-  expect(await take(2, 0, `${"x".repeat(acknowledgeEveryBytes)}\n`, "stderr")).toBe(2);
+  expect(await take(2, 0, `${"x".repeat(retainedBytes - outputChunkBytes)}\n`, "stderr")).toBe(2);
   expect(lines()).toEqual(["prompt"]);
 });

@@ -1,6 +1,12 @@
 import type { ExecutionEvent, OutputStream } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
-import { acknowledgeEveryBytes, eventCost } from "#runtime/proto/limits.ts";
+import { KeptEvents } from "#runtime/proto/kept-events.ts";
+import { outputChunkBytes, retainedBytes, togetherMs } from "#runtime/proto/limits.ts";
+
+/** Below what an executor keeps, and above the two events over which a line may reach. */
+const mostWaitingBytes = retainedBytes - outputChunkBytes;
+
+type Output = ExecutionEvent & { readonly kind: "output" };
 
 /**
  * Takes the events of one execution into its log, and knows which of them are in it for good. A line that is open is not: should
@@ -11,9 +17,12 @@ export class Printed {
   /** The first event with bytes in an open line. */
   readonly #open: Record<OutputStream, number | undefined> = { stdout: undefined, stderr: undefined };
   readonly #ends = new Map<OutputStream, number>();
+  /** The last event that went into the log. */
   #seen = 0;
-  /** What has come since everything was printed. */
-  #waiting = 0;
+  /** Those after it: output of one stream and one moment, which is written at once so that it fills the lines that it shares. */
+  #together: Output[] = [];
+  /** The events after {@link upTo}. */
+  readonly #waiting = new KeptEvents();
 
   constructor(log: RunLog) {
     this.#log = log;
@@ -28,37 +37,57 @@ export class Printed {
   /**
    * Takes an event; one that was taken before is passed over.
    *
+   * @param hasNext another event follows at once
    * @throws Error when output is missing: the server does not keep the contract
    */
-  async take(event: ExecutionEvent): Promise<void> {
-    if (event.seq <= this.#seen) return;
-    if (event.kind === "output") await this.#output(event);
-    this.#seen = event.seq;
+  async take(event: ExecutionEvent, hasNext = false): Promise<void> {
+    if (event.seq > (this.#together.at(-1)?.seq ?? this.#seen)) {
+      if (!this.#isTogether(event)) await this.#write();
+      if (event.kind === "output") this.#add(event);
+      else this.#seen = event.seq;
+    }
+    if (!hasNext) await this.#write();
   }
 
-  async #output(event: ExecutionEvent & { readonly kind: "output" }): Promise<void> {
-    const { stream, bytes, offset, seq, time } = event;
+  #isTogether(event: ExecutionEvent): boolean {
+    const [first] = this.#together;
+    if (first === undefined) return true;
+    return event.kind === "output" && event.stream === first.stream && event.time - first.time <= togetherMs;
+  }
+
+  #add(event: Output): void {
+    const { stream, bytes, offset, seq } = event;
     const expected = this.#ends.get(stream) ?? offset;
     if (offset !== expected) {
       throw new Error(`the runtime server says that output event ${seq} begins at byte ${offset}, and not ${expected}`);
     }
     this.#ends.set(stream, offset + bytes.byteLength);
-    await this.#log.write(stream, bytes, time, offset);
-    this.#note(stream, seq, bytes.byteLength);
-    this.#waiting = this.upTo >= this.#seen ? 0 : this.#waiting + eventCost(event);
+    this.#together.push(event);
+  }
+
+  async #write(): Promise<void> {
+    const events = this.#together;
+    const [first] = events;
+    if (first === undefined) return;
+    this.#together = [];
+    const chunks = events.map(({ bytes }) => bytes);
+    await this.#log.write(first.stream, chunks, first.time, first.offset);
+    this.#noteOpen(first.stream, events);
+    this.#seen = (events.at(-1) ?? first).seq;
+    for (const event of events) this.#waiting.add(event);
+    this.#waiting.drop(this.upTo);
     // The program would be paused for a line that stays open while it prints a lot elsewhere.
-    if (this.#waiting < acknowledgeEveryBytes) return;
+    if (this.#waiting.cost < mostWaitingBytes) return;
     await this.#log.flush();
     // Half a character, or what may become a secret, may be left; it is not worth a pause.
     this.#open.stdout = undefined;
     this.#open.stderr = undefined;
-    this.#waiting = 0;
   }
 
-  #note(stream: OutputStream, seq: number, size: number): void {
-    const open = this.#log.openBytes(stream);
-    if (open === 0) this.#open[stream] = undefined;
-    else if (open <= size) this.#open[stream] = seq;
-    else this.#open[stream] ??= seq;
+  #noteOpen(stream: OutputStream, events: readonly Output[]): void {
+    const end = this.#ends.get(stream) ?? 0;
+    const begin = end - this.#log.openBytes(stream);
+    const first = events.findLast(({ offset }) => offset <= begin);
+    this.#open[stream] = begin === end ? undefined : (first?.seq ?? this.#open[stream] ?? events[0]?.seq);
   }
 }

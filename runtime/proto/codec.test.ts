@@ -4,6 +4,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { createCodec } from "#runtime/proto/codec.ts";
+import { eventToWire } from "#runtime/proto/convert.ts";
 import type { Field } from "#runtime/proto/field.ts";
 import type { Messages } from "#runtime/proto/gen/messages.gen.ts";
 import { schema } from "#runtime/proto/gen/schema.gen.ts";
@@ -85,6 +86,14 @@ function single(field: Field): fc.Arbitrary<unknown> {
       return field.type satisfies never;
   }
 }
+
+test("large and small output in one message is read by a general library", () => {
+  const events = [20_000, 3, 65_536, 16_384, 16_383].map((size, seq) =>
+    eventToWire({ kind: "output", seq: seq + 1, time: 1, stream: "stdout", offset: 1, bytes: Buffer.alloc(size, seq) }),
+  );
+  const read = judgeOf("WatchResponse").deserialize(codec.encode("WatchResponse", { events }));
+  expect(plain(read)).toEqual(plain({ events }));
+});
 
 test.each(Object.keys(schema.messages))("%s is read by a general library as we wrote it, and the reverse", (name) => {
   const { serialize, deserialize } = judgeOf(name);

@@ -18,5 +18,8 @@ export const acknowledgeEveryBytes = 128 * 1024;
 /** Largest chunk of output in one event. */
 export const outputChunkBytes = 64 * 1024;
 
+/** Output that comes within so many milliseconds may be given one time: nobody has to know more exactly when it was written. */
+export const togetherMs = 5;
+
 /** Largest message of either direction: 256 arguments of 8 KiB and as many variables fit with room. */
 export const messageBytes = 8 * 1024 * 1024;

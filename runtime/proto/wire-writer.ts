@@ -5,20 +5,26 @@
 
 const two32 = 2 ** 32;
 const firstBytes = 256;
+/** Bytes of so many and more wait where they are until the end, in place of being copied whenever the buffer grows. */
+const largeBytes = 16 * 1024;
 
 export class WireWriter {
   #buffer = Buffer.allocUnsafe(firstBytes);
   /** Where the bytes that are written begin. */
   #start = firstBytes;
+  /** What comes after the buffer, the last first. */
+  readonly #after: Uint8Array[] = [];
+  #afterBytes = 0;
 
   /** Bytes written so far. */
   get length(): number {
-    return this.#buffer.length - this.#start;
+    return this.#buffer.length - this.#start + this.#afterBytes;
   }
 
   /** The bytes written so far; the writer must not be used afterwards. */
   finish(): Buffer {
-    return this.#buffer.subarray(this.#start);
+    const first = this.#buffer.subarray(this.#start);
+    return this.#after.length === 0 ? first : Buffer.concat([first, ...this.#after.reverse()]);
   }
 
   /** Comes after (so: before) the value of the field. */
@@ -50,8 +56,14 @@ export class WireWriter {
   }
 
   bytes(value: Uint8Array): void {
-    this.#reserve(value.byteLength);
-    this.#buffer.set(value, this.#start);
+    if (value.byteLength >= largeBytes) {
+      this.#afterBytes = this.length + value.byteLength;
+      this.#after.push(this.#buffer.subarray(this.#start), value);
+      this.#buffer = this.#buffer.subarray(0, this.#start);
+    } else {
+      this.#reserve(value.byteLength);
+      this.#buffer.set(value, this.#start);
+    }
     this.varint(value.byteLength);
   }
 
@@ -65,7 +77,7 @@ export class WireWriter {
   /** Makes room before what is written. */
   #reserve(size: number): void {
     if (size > this.#start) {
-      const { length } = this;
+      const length = this.#buffer.length - this.#start;
       // Some room for what comes before output, so that a message of one event is not copied again for its last bytes.
       const grown = Buffer.allocUnsafe(Math.max(length + size + firstBytes, this.#buffer.length * 2));
       this.#buffer.copy(grown, grown.length - length, this.#start);
