@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { setTimeout } from "node:timers/promises";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
@@ -6,6 +7,7 @@ import { pods } from "#kube/builtin.ts";
 import { createInformer } from "#kube/informer.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#kube/system.ts";
+import { Semaphore } from "#runtime/agent/semaphore.ts";
 import { until } from "#test/integration/support/until.ts";
 import type { Site } from "./site.ts";
 
@@ -52,8 +54,11 @@ type Phased = KubeObject & {
 /** Creates objects, and follows all of them by one watch. */
 export async function follower<T extends Phased>({ client, namespace }: Site, resource: ResourceType<T>) {
   const ending = new AbortController();
+  setMaxListeners(0, ending.signal);
   const informer = createInformer(client, resource, { clock, random, logger, namespace });
   const waiting = new Map<string, (object: T) => void>();
+  // More than the client has connections. The deadline of a call begins when it is made: the last of 1,000 would miss it.
+  const creations = new Semaphore(64);
   informer.onChange((_, next) => next && waiting.get(next.metadata.name)?.(next));
   informer.start(ending.signal);
   await informer.whenSynced(ending.signal);
@@ -70,10 +75,8 @@ export async function follower<T extends Phased>({ client, namespace }: Site, re
           if (object.status?.phase === phase) resolve(seen);
           else if (object.status?.completionTime) reject(new Error(`${name}: ${JSON.stringify(object.status)}`));
         });
-        client
-          .of(resource)
-          .create({ metadata: { name, namespace }, spec } as T)
-          .catch(reject);
+        const object = { metadata: { name, namespace }, spec } as T;
+        creations.run(() => client.of(resource).create(object), ending.signal).catch(reject);
       }).finally(() => waiting.delete(name));
     },
   };
