@@ -1,19 +1,20 @@
 /**
- * Adapter: frees the buffers that bytes leave behind on their way through a process. They lie outside the heap of V8, which lets
- * 50 to 100 MB of them gather and then goes through all of its heap: that was 40 % of what a busy log cost agent and executor, which
- * also have a limit on their memory.
+ * Adapter: frees the buffers that bytes leave behind on their way through a process. They lie outside the heap of V8, which lets up to
+ * 100 MB of them gather, and frees them by going through all of its heap. A collection of the young generation takes about a millisecond.
  */
 
-/** A collection of the young generation takes under a millisecond, so many bytes at least ten times as long. */
-const collectEveryBytes = 1024 * 1024;
+/** Output is copied three times in the agent, and V8 goes through a small heap after about 8 MB of buffers. */
+const outputBytes = 1024 * 1024;
+/** For the limit on the agent's memory. So many bytes take at least ten times as long as the collection. */
+const transferBytes = 8 * 1024 * 1024;
 
 let passed = 0;
 let collect: NodeJS.GCFunction | undefined;
 
-/** Tells that so many bytes have passed. */
-export function collectAfter(bytes: number): void {
+/** Tells that so many bytes have passed. @param everyBytes how many may pass between collections */
+export function collectAfter(bytes: number, everyBytes = outputBytes): void {
   passed += bytes;
-  if (passed < collectEveryBytes) return;
+  if (passed < everyBytes) return;
   passed = 0;
   if (collect === undefined) {
     // Not loaded before: most processes never come here.
@@ -23,10 +24,10 @@ export function collectAfter(bytes: number): void {
   collect?.({ type: "minor" });
 }
 
-/** The same bytes. */
-export async function* collecting<Bytes extends Uint8Array>(bytes: AsyncIterable<Bytes>): AsyncGenerator<Bytes> {
+/** The same bytes, of a transfer. */
+export async function* collecting(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   for await (const chunk of bytes) {
     yield chunk;
-    collectAfter(chunk.length);
+    collectAfter(chunk.length, transferBytes);
   }
 }

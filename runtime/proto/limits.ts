@@ -12,7 +12,7 @@ export function eventCost(event: ExecutionEvent): number {
 /** A server keeps at least this much unacknowledged output for each execution before it pauses the program. */
 export const retainedBytes = 256 * 1024;
 
-/** A reader acknowledges at the latest when it has taken this much since its last acknowledgement. */
+/** While this much is not acknowledged, a reader acknowledges whatever it has taken. */
 export const acknowledgeEveryBytes = 128 * 1024;
 
 /** Largest chunk of output in one event. */
