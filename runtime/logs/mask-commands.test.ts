@@ -6,13 +6,18 @@ import { defaultLogLimits } from "./limits.ts";
 import { secretPatterns } from "./masker.ts";
 import { RunLog } from "./run-log.ts";
 
-async function logged(text: string, size: number, room = 9) {
+function arrange(room: number) {
   const sink = new MemorySink();
   const named: string[] = [];
   const onMasks = async (values: readonly string[]) =>
     named.push(...values) > room ? undefined : secretPatterns(named);
   const clock = new VirtualClock();
   const log = new RunLog({ runUid: "u", attempt: 1, sink, clock, limits: defaultLogLimits, secrets: [], onMasks });
+  return { log, sink };
+}
+
+async function logged(text: string, size: number, room = 9) {
+  const { log, sink } = arrange(room);
   for (let at = 0; at < text.length; at += size) await log.write("stdout", Buffer.from(text.slice(at, at + size)));
   await log.end();
   return sink.records.filter(({ last }) => !last);
@@ -36,4 +41,17 @@ test("a value is masked from the line that names it on, however the output is cu
 
 test("what cannot be masked any more is withheld, and the log says so", async () => {
   expect(await logged("::add-mask::horse\nhorse\n", 1, 0)).toMatchObject([{ stream: "system" }]);
+});
+
+test("what came before in the same write stands before the word that the rest is withheld", async () => {
+  const { log, sink } = arrange(0);
+  await log.write(
+    "stdout",
+    ["before\n", "::add-mask::horse\n", "horse\n"].map((text) => Buffer.from(text)),
+  );
+  expect(sink.records).toMatchObject([{ message: "before" }, { stream: "system" }]);
+});
+
+test("a last line without its end that names too much is withheld with that word, too", async () => {
+  expect(await logged("before\n::add-mask::horse", 7, 0)).toMatchObject([{ message: "before" }, { stream: "system" }]);
 });

@@ -48,6 +48,7 @@ export class RunLog {
   readonly #tail = new Tail();
   #seq = 0;
   #isWithheld = false;
+  #isWithheldTold = false;
   #cancelFlush: Cancel | undefined;
   #flushed: Promise<void> = Promise.resolve();
 
@@ -90,6 +91,7 @@ export class RunLog {
       return splitter.push(shown);
     });
     await this.#send(stream, pieces, time);
+    if (this.#isWithheld) await this.#tellWithheld();
     this.#scheduleFlush();
   }
 
@@ -130,7 +132,8 @@ export class RunLog {
       if (stream === "stderr") this.#tail.push(rest);
       await this.#send(stream, [...splitter.push(rest), ...splitter.end()], this.#options.clock.now());
     }
-    if (summary.length > 0 && !this.#isWithheld) {
+    if (this.#isWithheld) await this.#tellWithheld();
+    else if (summary.length > 0) {
       // What the masker holds back may be a secret that was cut off.
       const lines = Buffer.from(this.#streams.stdout.masker.push(summary)).toString().split("\n");
       await this.system(`summary:\n${lines.filter((line) => line.trim() !== "").join("\n")}`);
@@ -154,11 +157,16 @@ export class RunLog {
     const patterns = await this.#options.onMasks?.(values);
     if (patterns === undefined) {
       this.#isWithheld = true;
-      await this.system("::add-mask:: names more than can be masked: the rest of the output is not shown");
       return nothing;
     }
     for (const { masker } of Object.values(this.#streams)) masker.use(patterns);
     return bytes;
+  }
+
+  async #tellWithheld(): Promise<void> {
+    if (this.#isWithheldTold) return;
+    this.#isWithheldTold = true;
+    await this.system("::add-mask:: names more than can be masked: the rest of the output is not shown");
   }
 
   async #send(stream: "stdout" | "stderr", pieces: readonly Piece[], time: number): Promise<void> {
