@@ -47,7 +47,7 @@ export interface Informers {
   readonly workflowActions: Informer<WorkflowAction, "target">;
   readonly actions: Informer<Action>;
   readonly pods: Informer<Pod, "runtime" | "owner">;
-  readonly replicaSets: Informer<ReplicaSet, "owner">;
+  readonly replicaSets: Informer<ReplicaSet, "runtime" | "owner">;
 }
 
 /** UIDs of the controller owner; at most one. */
@@ -71,7 +71,8 @@ function usesOf(workflow: Workflow): string[] {
 /** Makes the caches; they list and watch from {@link startInformers} on. */
 export function createInformers(deps: ControllerDeps): Informers {
   const { client } = deps;
-  const ofPools = { ...deps, labelSelector: labels.runtime };
+  const runtime = (object: KubeObject) => inNamespace(object, object.metadata.labels?.[labels.runtime]);
+  const ofPools = { ...deps, labelSelector: labels.runtime, indexes: { runtime, owner: controllerOf } };
   return {
     runs: createInformer(client, runs, {
       ...deps,
@@ -106,11 +107,8 @@ export function createInformers(deps: ControllerDeps): Informers {
       indexes: { target: (action) => inNamespace(action, action.spec.workflowRef.name) },
     }),
     actions: createInformer(client, actions, deps),
-    pods: createInformer(client, pods, {
-      ...ofPools,
-      indexes: { runtime: (pod) => inNamespace(pod, pod.metadata.labels?.[labels.runtime]), owner: controllerOf },
-    }),
-    replicaSets: createInformer(client, replicaSets, { ...ofPools, indexes: { owner: controllerOf } }),
+    pods: createInformer<Pod, "runtime" | "owner">(client, pods, ofPools),
+    replicaSets: createInformer<ReplicaSet, "runtime" | "owner">(client, replicaSets, ofPools),
   };
 }
 

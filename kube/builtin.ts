@@ -271,6 +271,7 @@ export const persistentVolumeClaims = kind<PersistentVolumeClaim>(
 );
 export const controllerRevisions = kind<ControllerRevision>("apps", "v1", "ControllerRevision", "controllerrevisions");
 export const roleBindings = kind<RoleBinding>("rbac.authorization.k8s.io", "v1", "RoleBinding", "rolebindings");
+export const clusterRoles = kind<KubeObject>("rbac.authorization.k8s.io", "v1", "ClusterRole", "clusterroles", false);
 export const services = kind<Service>("", "v1", "Service", "services");
 export const networkPolicies = kind<NetworkPolicy>("networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies");
 

@@ -48,6 +48,14 @@ export function childrenPolicy(controller: string, mayOverride: string): Admissi
 
 const runtimeOf = (object: string) => controllersOf(object, "Runtime");
 
+/** The identity of a deleted Runtime, which the role of agents holds until its Pods are gone (`controllers/runtime-pool/identity.ts`). */
+const isLeftOver = [
+  "has(oldObject.metadata.ownerReferences) && size(oldObject.metadata.ownerReferences) > 0",
+  "oldObject.metadata.ownerReferences.all(o, o.kind == 'ClusterRole')",
+  `has(oldObject.metadata.labels) && ${quoted(labels.runtime)} in oldObject.metadata.labels`,
+  `oldObject.metadata.name == 'runtime-' + oldObject.metadata.labels[${quoted(labels.runtime)}]`,
+].join(" && ");
+
 /** What the controller keeps for Runtimes it may write in all namespaces: RBAC cannot say "of a Runtime". */
 export function controllerPolicies(controller: string): readonly AdmissionPolicy[] {
   const matchConditions = [
@@ -74,11 +82,16 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
           operations: ["CREATE", "UPDATE", "DELETE"],
           resources: ["replicasets"],
         },
-        { apiGroups: [""], apiVersions: ["v1"], operations: ["CREATE", "UPDATE"], resources: ["serviceaccounts"] },
+        {
+          apiGroups: [""],
+          apiVersions: ["v1"],
+          operations: ["CREATE", "UPDATE", "DELETE"],
+          resources: ["serviceaccounts"],
+        },
         {
           apiGroups: ["networking.k8s.io"],
           apiVersions: ["v1"],
-          operations: ["CREATE", "UPDATE"],
+          operations: ["CREATE", "UPDATE", "DELETE"],
           resources: ["networkpolicies"],
         },
         {
@@ -92,15 +105,17 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
       variables: [
         { name: "item", expression: `${isDeleted} ? oldObject : object` },
         { name: "owners", expression: runtimeOf("variables.item") },
+        { name: "leftOver", expression: `request.operation != 'CREATE' && ${kind} != 'replicasets' && ${isLeftOver}` },
+        { name: "released", expression: `${isDeleted} && variables.leftOver` },
       ],
       validations: [
         {
-          expression: `size(variables.owners) == 1 && (request.operation != 'UPDATE' || ${runtimeOf("oldObject")}.exists(o, o.uid == variables.owners[0].uid))`,
+          expression: `variables.released || (size(variables.owners) == 1 && (request.operation != 'UPDATE' || variables.leftOver || ${runtimeOf("oldObject")}.exists(o, o.uid == variables.owners[0].uid)))`,
           messageExpression: `'the controller may write ' + ${kind} + ' of Runtimes only'`,
           reason: "Forbidden",
         },
         {
-          expression: `${kind} == 'replicasets' || (size(variables.owners) == 1 && variables.item.metadata.name == ${identity})`,
+          expression: `${kind} == 'replicasets' || variables.released || (size(variables.owners) == 1 && variables.item.metadata.name == ${identity})`,
           messageExpression: `'the controller may write only the ' + ${kind} + ' that is named after its Runtime'`,
           reason: "Forbidden",
         },
@@ -110,7 +125,7 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
           reason: "Forbidden",
         },
         {
-          expression: `${kind} != 'networkpolicies' || (size(variables.owners) == 1 && ${pooled("object.spec.podSelector.matchLabels")})`,
+          expression: `${kind} != 'networkpolicies' || ${isDeleted} || (size(variables.owners) == 1 && ${pooled("object.spec.podSelector.matchLabels")})`,
           messageExpression: "'the controller may write NetworkPolicies for Pods of Runtimes only'",
           reason: "Forbidden",
         },

@@ -82,9 +82,11 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const runtime = informers.runtimes.get(key);
-    // What a deleted Runtime owned is collected by the API server.
     if (runtime === undefined || runtime.metadata.deletionTimestamp !== undefined) {
       countWritten.delete(key);
+      // Kubernetes collects ReplicaSets and Pods. Those that were orphaned go on, and need their identity.
+      const isInUse = [informers.pods, informers.replicaSets].some((kind) => kind.byIndex("runtime", key).length > 0);
+      if (!isInUse) await identities?.release(key, signal);
       return done;
     }
     const { template, hash } = templateOf(runtime);

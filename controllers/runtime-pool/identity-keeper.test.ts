@@ -1,9 +1,11 @@
 import { afterEach, expect, test } from "vitest";
 import type { Runtime } from "#api/kinds/runtime.ts";
+import type { KubeObject } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
-import { networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
+import { clusterRoles, networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
+import type { ResourceType } from "#kube/resource.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
@@ -11,6 +13,7 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { contains, createIdentityKeeper } from "./identity-keeper.ts";
 
+const kinds: readonly ResourceType<KubeObject>[] = [serviceAccounts, roleBindings, networkPolicies];
 const life = new AbortController();
 afterEach(() => {
   expect.hasAssertions();
@@ -22,6 +25,7 @@ async function arrange(before: (client: ReturnType<typeof createClient>) => Prom
   const client = createClient(memoryTransport(api, clock));
   const spec = { template: { spec: { containers: [{ name: "runtime" }] } } };
   const runtime: Runtime = await client.of(runtimes).create({ metadata: { name: "bash", namespace: "n" }, spec });
+  const role = await client.of(clusterRoles).create({ metadata: { name: "kruntimes-agent" } });
   await before(client);
   const woken: string[] = [];
   const deps = { client, clock, random: seededRandom(1), logger: silentLogger };
@@ -33,19 +37,33 @@ async function arrange(before: (client: ReturnType<typeof createClient>) => Prom
     await clock.elapse(100);
     return problem;
   };
-  return { api, client, clock, runtime, woken, ensure };
+  const release = () => keeper.release("n/bash", life.signal);
+  /** What the garbage collector of Kubernetes does to an object of two owners when the Runtime is deleted. */
+  const disown = async () => {
+    for (const kind of kinds) {
+      const ownerReferences = (await client.of(kind).get(ref)).metadata.ownerReferences?.slice(1);
+      await client.of(kind).patch(ref, { metadata: { ownerReferences } });
+    }
+    await clock.elapse(100);
+  };
+  const present = async () => {
+    const lists = await Promise.all(kinds.map((kind) => client.of(kind).list({})));
+    return lists.flatMap(({ items }) => items.map(({ metadata }) => metadata));
+  };
+  return { api, client, clock, runtime, role, woken, ensure, release, disown, present };
 }
 
 const ref = { name: "runtime-bash", namespace: "n" };
 const writes = (api: TinyApi) => api.requests.filter(({ method }) => method !== "GET").length;
 
 test("an agent gets an identity of its own, the role for it in its namespace, and no callers", async () => {
-  const { client, runtime, ensure } = await arrange();
+  const { client, runtime, role, ensure } = await arrange();
   expect(await ensure()).toBeUndefined();
   const account = await client.of(serviceAccounts).get(ref);
   expect(account.automountServiceAccountToken).toBe(false);
   expect(account.metadata.ownerReferences).toMatchObject([
     { kind: "Runtime", uid: runtime.metadata.uid, controller: true },
+    { kind: "ClusterRole", uid: role.metadata.uid },
   ]);
   expect(await client.of(roleBindings).get(ref)).toMatchObject({
     roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "kruntimes-agent" },
@@ -98,15 +116,53 @@ test.each([
   ["without a label of ours", {}],
   ["with our label", { "kruntimes.io/runtime": "bash" }],
 ])("a ServiceAccount of somebody else, %s, is left alone and told", async (_, labels) => {
-  const { client, ensure } = await arrange((client) =>
+  const { client, ensure, release } = await arrange((client) =>
     client.of(serviceAccounts).create({ metadata: { ...ref, labels } }),
   );
+  await release();
   expect(await ensure()).toEqual({
     reason: "NameCollision",
     message: "ServiceAccount runtime-bash does not belong to this Runtime; delete it, or give the Runtime another name",
   });
   expect((await client.of(serviceAccounts).get(ref)).metadata.ownerReferences).toBeUndefined();
   await expect(client.of(roleBindings).get(ref)).rejects.toMatchObject({ code: 404 });
+});
+
+test("an identity is removed only when Kubernetes has found its Runtime deleted", async () => {
+  const { ensure, release, disown, present, woken } = await arrange();
+  await ensure();
+  await release();
+  expect(await present()).toHaveLength(3);
+  woken.length = 0;
+  await disown();
+  expect(woken).toContain("n/bash");
+  await release();
+  expect(await present()).toEqual([]);
+});
+
+test("the next Runtime of the name takes over what is left, so that the tokens of the old Pods stay good", async () => {
+  const { runtime, ensure, disown, present } = await arrange();
+  await ensure();
+  const uids = (await present()).map(({ uid }) => uid);
+  await disown();
+  expect(await ensure()).toBeUndefined();
+  expect(await present()).toMatchObject(
+    uids.map((uid) => ({ uid, ownerReferences: [{ uid: runtime.metadata.uid }, { kind: "ClusterRole" }] })),
+  );
+});
+
+test("without the role the Runtime is the only owner, as of the first release; a role that comes becomes the second", async () => {
+  const { client, clock, woken, ensure, present } = await arrange((client) =>
+    client.of(clusterRoles).delete({ name: "kruntimes-agent" }),
+  );
+  await ensure();
+  expect((await present()).map(({ ownerReferences }) => ownerReferences?.length)).toEqual([1, 1, 1]);
+  woken.length = 0;
+  const role = await client.of(clusterRoles).create({ metadata: { name: "kruntimes-agent" } });
+  await clock.elapse(100);
+  expect(woken).toContain("n/bash");
+  await ensure();
+  for (const { ownerReferences } of await present()) expect(ownerReferences?.[1]?.uid).toBe(role.metadata.uid);
 });
 
 test("a missing right is told with the answer of the API server", async () => {

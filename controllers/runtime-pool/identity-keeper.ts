@@ -3,12 +3,12 @@ import { labels } from "#api/labels.ts";
 import type { KubeObject, New } from "#api/meta.ts";
 import { keyOf } from "#api/meta.ts";
 import { type ControllerDeps, controllerOf } from "#controllers/informers.ts";
-import { networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
+import { clusterRoles, networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { isTerminating } from "#kube/events.ts";
 import { createInformer } from "#kube/informer.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { isAlreadyExists } from "#kube/transport.ts";
-import { networkPolicyOf, roleBindingOf, serviceAccountOf } from "./identity.ts";
+import { isAlreadyExists, isNotFound } from "#kube/transport.ts";
+import { heldBy, identityName, isLeftOver, networkPolicyOf, roleBindingOf, serviceAccountOf } from "./identity.ts";
 import type { ClusterSettings } from "./on-cluster.ts";
 import { type Problem, refusal } from "./problem.ts";
 
@@ -17,6 +17,12 @@ export interface IdentityKeeper {
   start(signal: AbortSignal): void;
   /** Creates what is missing and puts right what was changed. The first thing that is refused is told. */
   ensure(runtime: Runtime, signal: AbortSignal): Promise<Problem | undefined>;
+  /**
+   * Removes what a deleted Runtime has left. Call it when none of its Pods is there any more.
+   *
+   * @param runtime its key
+   */
+  release(runtime: string, signal: AbortSignal): Promise<void>;
 }
 
 /** @param wake called with the key of a Runtime when something of its was changed or deleted */
@@ -25,21 +31,31 @@ export function createIdentityKeeper(
   { agentRole, installation }: Pick<ClusterSettings, "agentRole" | "installation">,
   wake: (runtime: string) => void,
 ): IdentityKeeper {
+  const roles = createInformer(deps.client, clusterRoles, { ...deps, fieldSelector: `metadata.name=${agentRole}` });
+  const part = <T extends KubeObject>(resource: ResourceType<T>, wanted: (runtime: Runtime) => New<NoInfer<T>>) =>
+    createPart(deps, resource, (runtime) => heldBy(wanted(runtime), roles.get(agentRole)), { agentRole, wake });
   const parts = [
-    createPart(deps, serviceAccounts, serviceAccountOf, wake),
-    createPart(deps, roleBindings, (runtime) => roleBindingOf(runtime, agentRole), wake),
-    createPart(deps, networkPolicies, (runtime) => networkPolicyOf(runtime, installation), wake),
+    part(serviceAccounts, serviceAccountOf),
+    part(roleBindings, (runtime) => roleBindingOf(runtime, agentRole)),
+    part(networkPolicies, (runtime) => networkPolicyOf(runtime, installation)),
   ];
+  roles.onChange((old, next) => {
+    if (old?.metadata.uid !== next?.metadata.uid) for (const one of parts) one.wakeAll();
+  });
   return {
     start(signal) {
-      for (const part of parts) part.start(signal);
+      for (const one of [roles, ...parts]) one.start(signal);
     },
     async ensure(runtime, signal) {
-      for (const part of parts) {
-        const problem = await part.ensure(runtime, signal);
+      await roles.whenSynced(signal);
+      for (const one of parts) {
+        const problem = await one.ensure(runtime, signal);
         if (problem !== undefined) return problem;
       }
       return undefined;
+    },
+    async release(runtime, signal) {
+      for (const one of parts) await one.release(runtime, signal);
     },
   };
 }
@@ -48,15 +64,16 @@ function createPart<T extends KubeObject>(
   deps: ControllerDeps,
   resource: ResourceType<T>,
   wanted: (runtime: Runtime) => New<NoInfer<T>>,
-  wake: (runtime: string) => void,
-): IdentityKeeper {
+  { agentRole, wake }: { readonly agentRole: string; readonly wake: (runtime: string) => void },
+): IdentityKeeper & { wakeAll(): void } {
   const api = deps.client.of(resource);
   const informer = createInformer(deps.client, resource, { ...deps, labelSelector: labels.runtime });
-  informer.onChange((old, next) => {
-    const { namespace, labels: found } = (next ?? old)?.metadata ?? {};
-    const runtime = found?.[labels.runtime];
-    if (runtime !== undefined) wake(`${namespace}/${runtime}`);
-  });
+  informer.onChange((old, next) => wakeFor(next ?? old));
+
+  function wakeFor(object: KubeObject | undefined): void {
+    const runtime = object?.metadata.labels?.[labels.runtime];
+    if (runtime !== undefined) wake(`${object?.metadata.namespace}/${runtime}`);
+  }
 
   async function ensure(runtime: Runtime, signal: AbortSignal): Promise<Problem | undefined> {
     await informer.whenSynced(signal);
@@ -66,17 +83,26 @@ function createPart<T extends KubeObject>(
       informer.noteWrite(await api.create(object));
       return undefined;
     }
-    if (!controllerOf(live).includes(runtime.metadata.uid)) return collision(object);
+    // What is left over is taken over: Pods of the Runtime that had the name before may still need it.
+    if (!controllerOf(live).includes(runtime.metadata.uid) && !isLeftOver(live, agentRole)) return collision(object);
     if (contains(live, object)) return undefined;
     if (isReplaced(live, object)) {
-      const { uid, resourceVersion } = live.metadata;
-      await api.delete(live.metadata, { preconditions: { uid, resourceVersion } });
-      informer.noteDelete(live);
+      await remove(live);
       informer.noteWrite(await api.create(object));
     } else {
       informer.noteWrite(await api.patch(object.metadata, withVersion(object, live)));
     }
     return undefined;
+  }
+
+  async function remove(live: T): Promise<void> {
+    const { uid, resourceVersion } = live.metadata;
+    try {
+      await api.delete(live.metadata, { preconditions: { uid, resourceVersion } });
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+    }
+    informer.noteDelete(live);
   }
 
   const collision = ({ metadata: { name } }: New<KubeObject>): Problem => ({
@@ -86,6 +112,15 @@ function createPart<T extends KubeObject>(
 
   return {
     start: (signal) => informer.start(signal),
+    wakeAll() {
+      for (const object of informer.values()) wakeFor(object);
+    },
+    async release(runtime, signal) {
+      await informer.whenSynced(signal);
+      const [namespace, name = ""] = runtime.split("/");
+      const live = informer.get(`${namespace}/${identityName(name)}`);
+      if (live !== undefined && isLeftOver(live, agentRole) && !live.metadata.deletionTimestamp) await remove(live);
+    },
     async ensure(runtime, signal) {
       try {
         return await ensure(runtime, signal);

@@ -1,10 +1,17 @@
 import { callerNames, type Installation } from "#agent-link/port.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
-import type { New } from "#api/meta.ts";
+import type { KubeObject, New } from "#api/meta.ts";
 import { podPorts } from "#api/pod-layout.ts";
 import { runtimes } from "#api/resources.ts";
-import { controllerReference, type NetworkPolicy, type RoleBinding, type ServiceAccount } from "#kube/builtin.ts";
+import {
+  apiVersionOf,
+  clusterRoles,
+  controllerReference,
+  type NetworkPolicy,
+  type RoleBinding,
+  type ServiceAccount,
+} from "#kube/builtin.ts";
 
 /** Name of the objects that the Pods of a Runtime need beside them. */
 export const identityName = (runtime: string): string => `runtime-${runtime}`;
@@ -21,10 +28,27 @@ function metadataOf(runtime: Runtime) {
       [labels.instance]: name,
       [labels.managedBy]: "kruntimes",
     },
-    // Collected with the Runtime, so nothing of them outlives it.
     ownerReferences: [controllerReference(runtimes, runtime)],
   };
 }
+
+/**
+ * Makes the role of agents a second owner. Kubernetes collects an object when its last owner is gone: with the Runtime alone the identity
+ * would go before the Pods, whose agents could then not write how their Runs ended. Neither a finalizer nor the Pods as owners would hold
+ * it through a deletion in the foreground. The controller removes it after the last Pod; without the platform, and so the role, Kubernetes does.
+ */
+export function heldBy<T extends New<KubeObject>>(object: T, role: KubeObject | undefined): T {
+  if (role?.metadata.uid === undefined) return object;
+  const { name, uid } = role.metadata;
+  const holder = { apiVersion: apiVersionOf(clusterRoles), kind: clusterRoles.kind, name, uid };
+  const ownerReferences = [...(object.metadata.ownerReferences ?? []), holder];
+  return { ...object, metadata: { ...object.metadata, ownerReferences } };
+}
+
+/** Whether only the role of agents holds it any more: Kubernetes takes the reference to an owner away once that is deleted. */
+export const isLeftOver = ({ metadata: { ownerReferences = [] } }: KubeObject, agentRole: string): boolean =>
+  ownerReferences.length > 0 &&
+  ownerReferences.every(({ kind, name }) => kind === clusterRoles.kind && name === agentRole);
 
 /** The identity of the agents of one Runtime. No Pod gets its token by itself: the template mounts it into the agent. */
 export function serviceAccountOf(runtime: Runtime): New<ServiceAccount> {

@@ -117,7 +117,7 @@ test("an API server that does not come back lets the Pod go on until the drain t
   expect(drain.confirmed).toBeUndefined();
 });
 
-test("an idle agent whose identity has gone with its Runtime does not hold its Pod", async () => {
+test("an idle agent whose identity is gone does not hold its Pod", async () => {
   const { api, drains, ask } = await arrange({ deleted: true, idle: true });
   let questions = 0;
   api.before = () => {

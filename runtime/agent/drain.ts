@@ -59,7 +59,7 @@ export function createDrain(
       } catch (error) {
         logger.warn("cannot read the Pod to confirm that it is being deleted", { error });
       }
-      // The identity of a Runtime goes with it, so its agents never get an answer: an idle one has nothing to wait for.
+      // An agent whose identity was taken away never gets an answer: an idle one has nothing to wait for.
       if (agent.activeRuns === 0 || clock.monotonic() + askAgainMs >= end) return undefined;
       await sleep(clock, askAgainMs);
     }

@@ -6,7 +6,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import type { Condition } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { type Pod, pods, roleBindings } from "#kube/builtin.ts";
+import { networkPolicies, type Pod, pods, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { held, letGo } from "./inside.ts";
 import {
   bashRun,
@@ -191,6 +191,29 @@ test("a Pod that is deleted by kubectl brings its Runs to an end before it goes"
   // Nothing is left to wait for: it does not sit out its grace period of minutes.
   await untilGone(client, pods, pod?.metadata ?? { name: "" }, 20_000);
 });
+
+test.each(["background", "foreground"])(
+  "a Runtime that is deleted in the %s lets its Runs end as they do, and leaves nothing behind",
+  async (cascade) => {
+    const client = adminClient();
+    await using namespace = await testNamespace("deleted");
+    const [pod] = await readyRuntime(client, bashRuntime(namespace.name));
+    const own = { namespace: namespace.name, name: pod?.metadata.name ?? "" };
+    const identity = { namespace: namespace.name, name: "runtime-bash" };
+    const run = await client.of(runs).create(bashRun(namespace.name, "long", held));
+    await until(client, runs, run.metadata, ({ status }) => status?.phase === "Running");
+    await kubectl(["delete", "runtime/bash", "-n", namespace.name, `--cascade=${cascade}`, "--wait=false"]);
+    await until(client, pods, own, ({ metadata }) => metadata.deletionTimestamp !== undefined);
+    // The garbage collector has been there.
+    await until(client, serviceAccounts, identity, ({ metadata }) => metadata.ownerReferences?.length === 1);
+    await letGo(own);
+    expect((await finished(client, run)).status).toMatchObject({ phase: "Succeeded", attempt: 1 });
+    await untilGone(client, pods, own, 20_000);
+    await untilGone(client, serviceAccounts, identity);
+    await untilGone(client, roleBindings, identity);
+    await untilGone(client, networkPolicies, identity);
+  },
+);
 
 test("kubectl scale grows and shrinks a pool; a Pod with a Run in its workspace is the last to go", async () => {
   const client = adminClient();

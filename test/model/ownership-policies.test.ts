@@ -96,6 +96,12 @@ const template = (serviceAccountName: string) => ({
 const pool = owned(runtime, template("runtime-bash"), "bash-1");
 const binding = (name: string) => ({ subjects: [{ kind: "ServiceAccount", name, namespace: "n" }] });
 
+const role = { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", name: "agent", uid: "9" };
+const held = (ownerReferences: readonly object[], name = "runtime-bash") => ({
+  metadata: { name, namespace: "n", labels: { "kruntimes.io/runtime": "bash" }, ownerReferences },
+});
+const removal = (resource: string, oldObject: object): Write => ({ resource, operation: "DELETE", oldObject });
+
 const ofRuntimes: Record<string, { write: Write; refused: boolean }> = {
   "the ReplicaSet of a Runtime": { write: { resource: "replicasets", object: pool }, refused: false },
   "its removal": { write: { resource: "replicasets", operation: "DELETE", oldObject: pool }, refused: false },
@@ -126,6 +132,30 @@ const ofRuntimes: Record<string, { write: Write; refused: boolean }> = {
   },
   "the removal of a binding of people": {
     write: { resource: "rolebindings", operation: "DELETE", oldObject: owned(undefined) },
+    refused: true,
+  },
+  "the removal of a ServiceAccount that is left over": {
+    write: removal("serviceaccounts", held([role])),
+    refused: false,
+  },
+  "the removal of a binding that is left over": { write: removal("rolebindings", held([role])), refused: false },
+  "the removal of a NetworkPolicy that is left over": {
+    write: removal("networkpolicies", held([role])),
+    refused: false,
+  },
+  "the removal of a ServiceAccount of nobody": { write: removal("serviceaccounts", held([])), refused: true },
+  "the removal of a NetworkPolicy of nobody": { write: removal("networkpolicies", owned(undefined)), refused: true },
+  "the removal of another ServiceAccount of a role": {
+    write: removal("serviceaccounts", held([role], "ci")),
+    refused: true,
+  },
+  "the removal of a ReplicaSet of a role": { write: removal("replicasets", held([role])), refused: true },
+  "a ServiceAccount that is left over, for the next Runtime of the name": {
+    write: { resource: "serviceaccounts", operation: "UPDATE", object: held([runtime, role]), oldObject: held([role]) },
+    refused: false,
+  },
+  "a change of one that is left over, for nobody": {
+    write: { resource: "serviceaccounts", operation: "UPDATE", object: held([role]), oldObject: held([role]) },
     refused: true,
   },
   "a NetworkPolicy for all Pods": {

@@ -322,6 +322,7 @@ spec:
         operations:
           - CREATE
           - UPDATE
+          - DELETE
         resources:
           - serviceaccounts
       - apiGroups:
@@ -331,6 +332,7 @@ spec:
         operations:
           - CREATE
           - UPDATE
+          - DELETE
         resources:
           - networkpolicies
       - apiGroups:
@@ -351,17 +353,21 @@ spec:
       expression: "request.operation == 'DELETE' ? oldObject : object"
     - name: owners
       expression: "(has(variables.item.metadata.ownerReferences) ? variables.item.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'Runtime' && o.apiVersion.startsWith('kruntimes.io/'))"
+    - name: leftOver
+      expression: request.operation != 'CREATE' && request.resource.resource != 'replicasets' && has(oldObject.metadata.ownerReferences) && size(oldObject.metadata.ownerReferences) > 0 && oldObject.metadata.ownerReferences.all(o, o.kind == 'ClusterRole') && has(oldObject.metadata.labels) && 'kruntimes.io/runtime' in oldObject.metadata.labels && oldObject.metadata.name == 'runtime-' + oldObject.metadata.labels['kruntimes.io/runtime']
+    - name: released
+      expression: request.operation == 'DELETE' && variables.leftOver
   validations:
-    - expression: "size(variables.owners) == 1 && (request.operation != 'UPDATE' || (has(oldObject.metadata.ownerReferences) ? oldObject.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'Runtime' && o.apiVersion.startsWith('kruntimes.io/')).exists(o, o.uid == variables.owners[0].uid))"
+    - expression: "variables.released || (size(variables.owners) == 1 && (request.operation != 'UPDATE' || variables.leftOver || (has(oldObject.metadata.ownerReferences) ? oldObject.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'Runtime' && o.apiVersion.startsWith('kruntimes.io/')).exists(o, o.uid == variables.owners[0].uid)))"
       messageExpression: "'the controller may write ' + request.resource.resource + ' of Runtimes only'"
       reason: Forbidden
-    - expression: request.resource.resource == 'replicasets' || (size(variables.owners) == 1 && variables.item.metadata.name == 'runtime-' + variables.owners[0].name)
+    - expression: request.resource.resource == 'replicasets' || variables.released || (size(variables.owners) == 1 && variables.item.metadata.name == 'runtime-' + variables.owners[0].name)
       messageExpression: "'the controller may write only the ' + request.resource.resource + ' that is named after its Runtime'"
       reason: Forbidden
     - expression: request.resource.resource != 'replicasets' || request.operation == 'DELETE' || (size(variables.owners) == 1 && has(object.spec.template.spec.serviceAccountName) && object.spec.template.spec.serviceAccountName == 'runtime-' + variables.owners[0].name && has(object.spec.template.metadata.labels) && 'kruntimes.io/runtime' in object.spec.template.metadata.labels && object.spec.template.metadata.labels['kruntimes.io/runtime'] == variables.owners[0].name)
       messageExpression: "'Pods of a Runtime have its ServiceAccount and its label'"
       reason: Forbidden
-    - expression: request.resource.resource != 'networkpolicies' || (size(variables.owners) == 1 && has(object.spec.podSelector.matchLabels) && 'kruntimes.io/runtime' in object.spec.podSelector.matchLabels && object.spec.podSelector.matchLabels['kruntimes.io/runtime'] == variables.owners[0].name)
+    - expression: request.resource.resource != 'networkpolicies' || request.operation == 'DELETE' || (size(variables.owners) == 1 && has(object.spec.podSelector.matchLabels) && 'kruntimes.io/runtime' in object.spec.podSelector.matchLabels && object.spec.podSelector.matchLabels['kruntimes.io/runtime'] == variables.owners[0].name)
       messageExpression: "'the controller may write NetworkPolicies for Pods of Runtimes only'"
       reason: Forbidden
     - expression: request.resource.resource != 'rolebindings' || request.operation == 'DELETE' || (has(object.subjects) && size(object.subjects) == 1 && object.subjects[0].kind == 'ServiceAccount' && object.subjects[0].name == object.metadata.name && object.subjects[0].namespace == request.namespace)

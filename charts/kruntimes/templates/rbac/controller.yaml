@@ -28,22 +28,21 @@
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, patch]
-# What Pods of Runtimes need beside them. It goes with its Runtime: the API server collects it.
+# What Pods of Runtimes need beside them. delete: when the last Pod of a deleted Runtime is gone.
 - apiGroups: [""]
   resources: [serviceaccounts]
-  verbs: [list, watch, create, patch]
+  verbs: [list, watch, create, patch, delete]
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
-  verbs: [list, watch, create, patch]
-# delete: the role of a binding cannot be changed.
+  verbs: [list, watch, create, patch, delete]
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [rolebindings]
   verbs: [list, watch, create, patch, delete]
-# Bindings of agents only: to no other role.
+# Bindings of agents only: to no other role. It is read to be named as an owner of their identities.
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [clusterroles]
   resourceNames: [{{ include "kruntimes.agentRole" . }}]
-  verbs: [bind]
+  verbs: [bind, list, watch]
 - apiGroups: [""]
   resources: [namespaces]
   resourceNames: [kube-system]
