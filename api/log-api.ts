@@ -68,6 +68,16 @@ export function itemsIn({ attempt, seq: first, time, stream, messages, offset, w
   });
 }
 
+/** The same with a cursor at the last alone: those of the others are half of what a client makes for short lines. */
+export function bareItemsIn({ attempt, seq, time, stream, messages, cursor }: LogGroup): LogItem[] {
+  const last = messages.length - 1;
+  return messages.map((message, index) =>
+    index === last
+      ? { attempt, seq: seq + index, time, stream, message, cursor }
+      : { attempt, seq: seq + index, time, stream, message },
+  );
+}
+
 /** Answer to a request that does not follow. */
 export interface LogSnapshot {
   readonly items: readonly LogItem[];

@@ -56,6 +56,9 @@ function isShareable(record: LogRecord): record is LogRecord & Pick<RecordBlock,
 /** Around the messages, with the largest `end` there can be. */
 const frameBytes = `"messages":[],"end":${Number.MAX_SAFE_INTEGER}}\n`.length;
 
+/** With the time before it (31 bytes) and the head of a frame of HTTP/2 (9), a shared line leaves the kubelet in one TLS record. */
+const sharedLineBytes = maxLineBytes - 40;
+
 /** The messages of the open line, and one more that may not fit. Nothing stays in it between calls. */
 const messages = new JsonStrings(2 * maxLineBytes);
 
@@ -108,7 +111,7 @@ class Lines {
     this.#close(bytes);
     this.#head = { ...block, seq };
     this.#headText = recordHead(this.#head);
-    this.#room = maxLineBytes - this.#headText.length - frameBytes + 1;
+    this.#room = sharedLineBytes - this.#headText.length - frameBytes + 1;
   }
 
   #close(bytes = messages.size): void {

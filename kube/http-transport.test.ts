@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 import { setImmediate } from "node:timers/promises";
@@ -463,6 +464,18 @@ test.each([
   await expect(read()).rejects.toSatisfy((error) => error instanceof TransportError && error.message.includes(message));
   // A reset may overtake the bytes that were sent before it.
   if (end !== "reset") expect(lines).toEqual([{ a: 1 }]);
+});
+
+test("a stream of many pieces arrives whole at a reader for whom it has to rest", async () => {
+  const bytes = randomBytes(2 * 1024 * 1024);
+  const transport = await piecewise([bytes], "end");
+  const got: Buffer[] = [];
+  for await (const piece of (await transport.streamBytes?.({ ...watchRequest, gatherMs: 1 })) ?? []) {
+    got.push(piece);
+    for (let turns = 0; turns < 20; turns++) await setImmediate();
+  }
+  expect(Buffer.concat(got).equals(bytes)).toBe(true);
+  expect(Math.max(...got.map(({ length }) => length))).toBeLessThan(bytes.length / 4);
 });
 
 test("return() ends a stream that waits, and closes its connection", async () => {

@@ -4,6 +4,7 @@ import { statusError } from "#kube/http-status.ts";
 import { jsonLines } from "#kube/json-lines.ts";
 import { type Clock, type Logger, type Random, sleep } from "#kube/ports.ts";
 import { throughProxy } from "#kube/proxy.ts";
+import { type StreamedAnswer, streamedAnswer } from "#kube/streamed-answer.ts";
 import {
   type ApiRequest,
   type MessageSocket,
@@ -74,7 +75,7 @@ interface Pools {
   readonly leases: Pool;
 }
 
-type Answer = WholeAnswer | Dispatcher.ResponseData;
+type Answer = WholeAnswer | StreamedAnswer;
 
 /** Sends a request by the pool that is for it. */
 type Way<A> = (pools: Pools, signal: AbortSignal, request: Dispatcher.DispatchOptions) => Promise<A>;
@@ -206,12 +207,14 @@ export function httpTransport(options: HttpTransportOptions): Transport {
     }
   }
 
-  async function open<T>(request: ApiRequest, read: (body: AsyncIterable<Buffer>) => AsyncGenerator<T>) {
+  async function open<T>(request: ApiRequest, read: (body: AsyncIterable<Buffer>) => AsyncIterator<T>) {
     const limit = callLimit(request, clock, closing.signal);
     try {
-      const { body } = await answer(request, limit, streaming);
+      const { body } = await answer(request, limit, ({ streams }, signal, sent) =>
+        streamedAnswer(streams, sent, signal, { clock, gatherMs: request.gatherMs }),
+      );
       limit.open();
-      return untilStopped(limit, read(body as AsyncIterable<Buffer>));
+      return untilStopped(limit, read(body));
     } catch (error) {
       limit.release();
       throw asTransportError(limit, error);
@@ -236,7 +239,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
 
     stream: <T>(request: ApiRequest) => open(request, (body) => jsonLines<T>(body, maxLineBytes)),
 
-    streamBytes: (request) => open(request, pieces),
+    streamBytes: (request) => open(request, (body) => body[Symbol.asyncIterator]()),
 
     async openSocket(request: SocketRequest): Promise<MessageSocket> {
       const limit = callLimit({ method: "GET", ...request }, clock, closing.signal);
@@ -285,22 +288,11 @@ function mayBeSentAgain({ method }: ApiRequest, { code, retryAfterMs }: StatusEr
   return code === 429 || (code >= 500 && retryAfterMs !== undefined);
 }
 
-const streaming: Way<Dispatcher.ResponseData> = async ({ streams }, signal, request) => {
-  const response = await streams.request({ ...request, signal });
-  // Swallows the error of a body that nobody reads any more.
-  response.body.on("error", () => {});
-  return response;
-};
-
-async function* pieces(body: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  yield* body;
-}
-
 async function failureText({ body }: Answer): Promise<string> {
   if (Buffer.isBuffer(body)) return body.toString("utf8");
   const parts: Buffer[] = [];
   let bytes = 0;
-  for await (const part of body as AsyncIterable<Buffer>) {
+  for await (const part of body) {
     bytes += part.length;
     if (bytes > maxFailureBytes) throw tooLarge(maxFailureBytes);
     parts.push(part);
@@ -324,7 +316,7 @@ function parseAnswer(request: ApiRequest, response: WholeAnswer): unknown {
 }
 
 /** What an open stream brings; ends quietly when the reader, its signal or the transport ends it. */
-function untilStopped<T>(limit: CallLimit, lines: AsyncGenerator<T>): AsyncIterableIterator<T> {
+function untilStopped<T>(limit: CallLimit, lines: AsyncIterator<T>): AsyncIterableIterator<T> {
   const ended: IteratorResult<T> = { done: true, value: undefined };
   return {
     async next() {

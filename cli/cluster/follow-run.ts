@@ -60,7 +60,9 @@ async function showOutput(name: string, session: Session, signal: AbortSignal): 
   try {
     const options = { follow: true, cursor: fromStart };
     using writer = new ItemWriter(session.env);
-    for await (const item of await readLog(name, options, session, signal)) writer.write(item);
+    for await (const items of await readLog(name, options, session, signal)) {
+      for (const item of items) writer.write(item);
+    }
   } catch (thrown) {
     if (signal.aborted) return;
     // Of a Run that was deleted the watch tells.

@@ -88,8 +88,8 @@ async function failedOutput(run: WorkflowRun, session: Session): Promise<string[
   const failed = failedSteps([run, ...family.workflowRuns]);
   const steps = stepRuns(run, family).steps.filter(({ runName, earlier }) => failed.has(runName) && !earlier);
   const read = steps.slice(0, maxFailed).map(async ({ runName, path }) => {
-    const items = await Array.fromAsync(await readLog(runName, { tailLines }, session, session.env.interrupted));
-    const lines = unquoted(items.map(textOf), failed.get(runName) ?? "");
+    const batches = await Array.fromAsync(await readLog(runName, { tailLines }, session, session.env.interrupted));
+    const lines = unquoted(batches.flat().map(textOf), failed.get(runName) ?? "");
     return lines.length === 0 ? [] : ["", `${path.join("/")} failed`, ...lines];
   });
   return (await Promise.all(read.map((reading) => reading.catch(() => [])))).flat();
@@ -129,8 +129,8 @@ async function showStep(step: StepRun, display: Display, session: Session, signa
   const { runName, path, earlier, unconfirmed } = step;
   const label = path.join("/");
   try {
-    for await (const item of await readLog(runName, { follow: !earlier, cursor: fromStart }, session, signal)) {
-      display.log({ label, stream: item.stream, text: textOf(item) });
+    for await (const items of await readLog(runName, { follow: !earlier, cursor: fromStart }, session, signal)) {
+      for (const item of items) display.log({ label, stream: item.stream, text: textOf(item) });
     }
   } catch (thrown) {
     if (signal.aborted || (unconfirmed && isMissing(thrown))) return;

@@ -4,8 +4,10 @@ import { CliError } from "../errors.ts";
 import { logError } from "./log-errors.ts";
 import type { Session } from "./session.ts";
 
+type Batches = AsyncIterable<readonly LogItem[]>;
+
 /**
- * The records of a Run's log, oldest first.
+ * The records of a Run's log, oldest first, in batches.
  *
  * @throws CliError for what is special about logs; the other failures are those of every call
  */
@@ -14,25 +16,25 @@ export async function readLog(
   options: RunLogOptions,
   { client, namespace, env }: Session,
   signal?: AbortSignal,
-): Promise<AsyncIterable<LogItem>> {
+): Promise<Batches> {
   const onTrouble = ({ message }: Error) =>
     env.err.write(
       `krt: the log of Run ${name} is interrupted: ${message}; it goes on where it was as soon as it can\n`,
     );
   const logs = createLogs({ transport: client.transport, clock: env.clock, random: env.random, onTrouble });
   const told = (error: unknown) => logError(error, name, { namespace });
-  const items = await logs
+  const batches = await logs
     .getLogs(namespace, name, options)
-    .stream(signal)
+    .batches(signal, "last")
     .catch((error: unknown) => {
       throw told(error);
     });
-  return explained(items, told);
+  return explained(batches, told);
 }
 
-async function* explained(items: AsyncIterable<LogItem>, told: (error: unknown) => unknown): AsyncGenerator<LogItem> {
+async function* explained(batches: Batches, told: (error: unknown) => unknown): Batches {
   try {
-    yield* items;
+    yield* batches;
   } catch (error) {
     throw told(error);
   }

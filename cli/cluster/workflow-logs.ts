@@ -137,9 +137,9 @@ class Printer {
     const options = earlier ? { ...this.#options, follow: false } : this.#options;
     const color = colors[this.#shown++ % colors.length] ?? "cyan";
     try {
-      for await (const item of await readLog(runName, options, this.#session, env.interrupted)) {
+      for await (const items of await readLog(runName, options, this.#session, env.interrupted)) {
         if (env.interrupted.aborted) return;
-        this.#write(item, label, color);
+        for (const item of items) this.#write(item, label, color);
       }
     } catch (thrown) {
       if (env.interrupted.aborted) return;

@@ -55,10 +55,10 @@ export const addLogs: AddCommand = (parent, env, end) => {
         let isEmpty = true;
         {
           using writer = new ItemWriter(env, timestamps);
-          for await (const item of await readLog(object, options, session, env.interrupted)) {
+          for await (const items of await readLog(object, options, session, env.interrupted)) {
             if (env.interrupted.aborted) break;
             isEmpty = false;
-            writer.write(item);
+            for (const item of items) writer.write(item);
           }
         }
         if (isEmpty && !isTold) await tellNotBegun(object, false, session);

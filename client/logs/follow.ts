@@ -1,4 +1,4 @@
-import { itemsIn, type LogGroup, type LogItem, type LogSnapshot } from "#api/log-api.ts";
+import type { LogGroup, LogItem, LogSnapshot } from "#api/log-api.ts";
 import { backoff } from "#kube/backoff.ts";
 import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
@@ -29,11 +29,11 @@ export interface Beginning extends LogSnapshot {
 export async function* followFrom(
   first: Beginning,
   open: (cursor: string) => Promise<AsyncIterable<LogItem | LogGroup>>,
-  deps: FollowDeps,
+  deps: FollowDeps & { readonly itemsIn: (group: LogGroup) => readonly LogItem[] },
   signal: AbortSignal | undefined,
 ): AsyncGenerator<readonly LogItem[]> {
-  yield first.items;
-  const { clock, random } = deps;
+  if (first.items.length > 0) yield first.items;
+  const { clock, random, itemsIn } = deps;
   let { cursor, stream: opened } = first;
   let failures = 0;
   let heard = clock.monotonic();

@@ -1,5 +1,8 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
+import { groupedStreamType } from "#api/log-api.ts";
+import { encodeRecords } from "#api/log-lines.ts";
+import { timestamp } from "#api/time.ts";
 import { type HttpListener, listen } from "#apiserver/http/listener.ts";
 import { type HttpAnswer, type HttpRequest, jsonAnswer, statusAnswer } from "#apiserver/http/message.ts";
 import { createLogRoute } from "#extension-api/logs/route.ts";
@@ -30,7 +33,7 @@ type Trouble = (request: HttpRequest, n: number) => HttpAnswer | "cut" | undefin
 /** The logs of a world over real HTTP; streams are cut after `cutAfter` records. */
 async function serve(
   world: LogWorld,
-  options: { trouble?: Trouble; cutAfter?: number; onTrouble?: (error: Error) => void } = {},
+  options: { trouble?: Trouble; cutAfter?: number; grouped?: boolean; onTrouble?: (error: Error) => void } = {},
 ) {
   const { trouble = () => undefined, cutAfter = Number.POSITIVE_INFINITY, onTrouble } = options;
   const route = createLogRoute(world.service);
@@ -42,7 +45,13 @@ async function serve(
       if (made === "cut") throw new Error("cut");
       if (made !== undefined) return made;
       const { path, query, signal } = request;
-      const asked = { method: "GET" as const, path, query, signal };
+      const asked = {
+        method: "GET" as const,
+        path,
+        query,
+        signal,
+        ...(options.grouped && { accept: groupedStreamType }),
+      };
       if (query.follow === undefined) return jsonAnswer(200, await route.handle(asked));
       const items = (await route.watch(asked)) as AsyncIterable<LogItem>;
       return { code: 200, headers: { "content-type": "application/x-ndjson" }, body: cut(items, cutAfter) };
@@ -105,6 +114,26 @@ test("from the start everything comes, page after page", async () => {
   const all = await messages(await get("a", { cursor: fromStart }).stream());
   expect(all.map((message) => Number(message.split(" ")[0]))).toEqual(Array.from({ length: 200 }, (_, n) => n + 1));
   expect(requests.length).toBeGreaterThan(2);
+});
+
+test("batches have the records of the stream; with the last cursors alone, a stream that breaks goes on where it was", async () => {
+  const world = new LogWorld();
+  world.run("a", world.on("p1", { phase: "Succeeded" }));
+  const head = { run: "run-a", attempt: 1, time: timestamp(world.clock.now()), stream: "stdout" as const };
+  for (let n = 0; n < 3; n++) {
+    const block = { ...head, seq: 3 * n + 1, text: Buffer.from(`a${n}\nb${n}\nc${n}`), end: 9 * (n + 1) };
+    world.pod("p1").print(encodeRecords([block]).join(""));
+  }
+  world.pod("p1").print(world.line("a", 10, "", { stream: "system", last: true }));
+  const { get } = await serve(world, { cutAfter: 2, grouped: true });
+  const request = get("a", { follow: true, cursor: fromStart });
+  const items = await Array.fromAsync(await request.stream());
+  expect(new Set(items.map(({ cursor }) => cursor)).size).toBe(9);
+  const groups = [items.slice(0, 3), items.slice(3, 6), items.slice(6)];
+  expect(await Array.fromAsync(await request.batches())).toEqual(groups);
+  expect(await Array.fromAsync(await request.batches(undefined, "last"))).toEqual(
+    groups.map(([a, b, c]) => [{ ...a, cursor: undefined }, { ...b, cursor: undefined }, c]),
+  );
 });
 
 test("a stream that breaks again and again is opened where it broke: nothing is missing, nothing comes twice", async () => {

@@ -1,4 +1,12 @@
-import { groupedStreamType, type LogGroup, type LogItem, type LogSnapshot, logPath } from "#api/log-api.ts";
+import {
+  bareItemsIn,
+  groupedStreamType,
+  itemsIn,
+  type LogGroup,
+  type LogItem,
+  type LogSnapshot,
+  logPath,
+} from "#api/log-api.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { flatten } from "./flatten.ts";
 import { type FollowDeps, followFrom } from "./follow.ts";
@@ -34,6 +42,12 @@ export interface LogRequest {
    * What is followed holds a connection until it was read to its end, its iterator was closed, or the signal is aborted.
    */
   stream(signal?: AbortSignal): Promise<AsyncIterable<LogItem>>;
+  /**
+   * The same records for who takes many: those that came together in one array.
+   *
+   * @param cursors `last`: only the last of an array is sure to have one, which saves a third of the time where lines are short
+   */
+  batches(signal?: AbortSignal, cursors?: "all" | "last"): Promise<AsyncIterable<readonly LogItem[]>>;
   /** Asks once, for what there is now. */
   do(signal?: AbortSignal): LogResult;
 }
@@ -48,29 +62,37 @@ export interface LogsDeps extends FollowDeps {
   readonly transport: Transport;
 }
 
+/** How long a part of what the service has sent together waits for the others, in milliseconds. */
+const gatherMs = 5;
+
 export function createLogs(deps: LogsDeps): Logs {
   return {
     getLogs(namespace, name, options = {}) {
       const path = logPath(namespace, name);
       const snapshot = (over: RunLogOptions, signal?: AbortSignal) =>
         deps.transport.request<LogSnapshot>(requestOf(path, { ...options, ...over, follow: undefined }, signal));
+      async function batches(
+        signal?: AbortSignal,
+        cursors: "all" | "last" = "all",
+      ): Promise<AsyncGenerator<readonly LogItem[]>> {
+        const following = { ...deps, itemsIn: cursors === "all" ? itemsIn : bareItemsIn };
+        const open = (cursor: string) =>
+          deps.transport.stream<LogItem | LogGroup>({
+            ...requestOf(path, { ...options, cursor }, signal, groupedStreamType),
+            gatherMs,
+          });
+        const { cursor, follow } = options;
+        if (follow && cursor !== undefined) {
+          return followFrom({ items: [], cursor, stream: await open(cursor) }, open, following, signal);
+        }
+        const first = await snapshot({}, signal);
+        // The place of the snapshot is where a stream goes on that breaks before anything came.
+        if (follow) return followFrom(first, open, following, signal);
+        return pages(first, cursor === undefined ? undefined : (cursor) => snapshot({ cursor }, signal));
+      }
       return {
-        async stream(signal) {
-          const open = (cursor: string) =>
-            deps.transport.stream<LogItem | LogGroup>(
-              requestOf(path, { ...options, cursor }, signal, groupedStreamType),
-            );
-          const { cursor } = options;
-          if (options.follow && cursor !== undefined) {
-            return flatten(followFrom({ items: [], cursor, stream: await open(cursor) }, open, deps, signal), signal);
-          }
-          const first = await snapshot({}, signal);
-          // The place of the snapshot is where a stream goes on that breaks before anything came.
-          if (options.follow) return flatten(followFrom(first, open, deps, signal), signal);
-          return options.cursor === undefined
-            ? items(first)
-            : allPages(first, (cursor) => snapshot({ cursor }, signal));
-        },
+        batches,
+        stream: async (signal) => flatten(await batches(signal), options.follow ? signal : undefined),
         do(signal) {
           const answer = () => snapshot({}, signal);
           return { snapshot: answer, raw: async () => JSON.stringify(await answer()) };
@@ -92,11 +114,11 @@ function requestOf(path: string, options: RunLogOptions, signal?: AbortSignal, a
   return { method: "GET", path, query, ...(signal && { signal }), ...(accept && { accept }) };
 }
 
-async function* items({ items }: LogSnapshot): AsyncGenerator<LogItem> {
-  yield* items;
-}
-
-/** A snapshot after a cursor has at most 1 MiB: the next one goes on. */
-async function* allPages(first: LogSnapshot, next: (cursor: string) => Promise<LogSnapshot>): AsyncGenerator<LogItem> {
-  for (let page = first; page.items.length > 0; page = await next(page.cursor)) yield* page.items;
+/** @param next of a snapshot after a cursor, which has at most 1 MiB: the next one goes on */
+async function* pages(
+  first: LogSnapshot,
+  next: ((cursor: string) => Promise<LogSnapshot>) | undefined,
+): AsyncGenerator<readonly LogItem[]> {
+  for (let page: LogSnapshot | undefined = first; page?.items.length; page = await next?.(page.cursor))
+    yield page.items;
 }

@@ -3,6 +3,7 @@ import type { LogItem } from "#api/log-api.ts";
 import { runs } from "#api/resources.ts";
 import { artifactsOfRun } from "#client/artifacts/artifact-refs.ts";
 import type { Executed, LogOptions } from "#client/cluster/handle.ts";
+import { flatten } from "#client/logs/flatten.ts";
 import { createLogs, fromStart } from "#client/logs/logs.ts";
 import type { Place } from "#client/place.ts";
 import { cancelRun, hasEnded } from "./runs.ts";
@@ -17,11 +18,14 @@ export const executedRun: Executed<Run> = {
 };
 
 /** The records of a Run's log from its first attempt on. */
-export async function* readRunLog(
+export function readRunLog(
   name: string,
   { client, namespace, clock, random }: Place,
   { follow = true, signal }: LogOptions = {},
-): AsyncGenerator<LogItem> {
-  const logs = createLogs({ transport: client.transport, clock, random });
-  yield* await logs.getLogs(namespace, name, { follow, cursor: fromStart }).stream(signal);
+): AsyncIterable<LogItem> {
+  async function* batches() {
+    const logs = createLogs({ transport: client.transport, clock, random });
+    yield* await logs.getLogs(namespace, name, { follow, cursor: fromStart }).batches(signal);
+  }
+  return flatten(batches(), follow ? signal : undefined);
 }

@@ -14,6 +14,9 @@ export interface Entry {
   readonly before?: Place;
 }
 
+/** Short records grow manyfold on their way out, and a batch stays in memory for as long as its reader takes. */
+const batchEntries = 256;
+
 /**
  * Reads the records of a segment, in batches, from a place to the end there is now, or to where an attempt begins that the
  * segment does not have. Returns the place it has come to.
@@ -41,6 +44,7 @@ export async function* readSegment(
     const entries: Entry[] = [];
     let beyond = false;
     for (const line of lines) {
+      if (entries.length >= batchEntries) yield entries.splice(0);
       const group = grouped && !isSeeking ? RecordLine.together(line.text) : undefined;
       if (group?.attempt === attempt && attempt <= segment.to && isWhollyFresh(group, ends)) {
         reached = line.begin ?? reached;

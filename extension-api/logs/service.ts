@@ -20,7 +20,7 @@ export interface LogRequest {
 
 /** What one process serves at a time. */
 export interface LogServiceLimits {
-  /** Streams that are followed: each holds a connection, a file and a buffer of 64 KiB at most. */
+  /** Streams that are followed: each holds a connection, a file and one batch of records. */
   readonly followers: number;
   /** Snapshots under way: each holds up to 1 MiB. */
   readonly snapshots: number;

@@ -5,7 +5,8 @@ import { groupedStreamType, type LogItem } from "#api/log-api.ts";
 import { encodeRecords } from "#api/log-lines.ts";
 import { encodeMessage, type LogRecord } from "#api/log-record.ts";
 import { timestamp } from "#api/time.ts";
-import { LogWorld, worldKinds } from "#test/support/log-world.ts";
+import { LogWorld, namespace, worldKinds } from "#test/support/log-world.ts";
+import { parseLogQuery } from "./query.ts";
 
 type Stream = "stdout" | "stderr";
 
@@ -121,6 +122,19 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       const followed = await world.follow("a", { cursor: "start" }, accept);
       expect([(await followed.rest()).length, followed.lines]).toEqual([100, lines]);
     }
+  });
+
+  test("thousands that are read at once go out in batches of some hundred, which is all that a slow reader holds", async () => {
+    const world = new LogWorld(kind);
+    world.run("a", world.on("p1", { phase: "Succeeded" }));
+    const printer = new Printer(world);
+    for (let n = 0; n < 30; n++) printer.print(100);
+    world.pod("p1").print(world.line("a", 3001, "", { stream: "system", last: true }));
+    const query = parseLogQuery({ follow: "true", cursor: "start" });
+    const { signal } = new AbortController();
+    const batches = await Array.fromAsync(await world.service.follow({ namespace, name: "a", query, signal }));
+    expect(messages(batches.flat().map((line) => JSON.parse(line)))).toEqual(printer.printed);
+    expect(Math.max(...batches.map(({ length }) => length))).toBeLessThanOrEqual(300);
   });
 
   test("the newest of them are the newest records, not the newest lines", async () => {

@@ -22,6 +22,8 @@ export class RunView {
   readonly #only: number | undefined;
   #run: Run;
   #deleted = false;
+  /** Asked for with each piece of a busy log. */
+  #segments: readonly Segment[] | undefined;
 
   /** @param only the attempt that is asked for */
   constructor(run: Run, only: number | undefined) {
@@ -43,7 +45,8 @@ export class RunView {
   }
 
   get segments(): readonly Segment[] {
-    return segmentsOf(this.#run, this.#only);
+    this.#segments ??= segmentsOf(this.#run, this.#only);
+    return this.#segments;
   }
 
   /** No record will be printed any more. */
@@ -68,6 +71,7 @@ export class RunView {
       if (this.over) return;
       if (run === undefined || run.metadata.uid !== this.uid) this.#deleted = true;
       else this.#run = run;
+      this.#segments = undefined;
       onChange();
     });
   }

@@ -24,6 +24,9 @@ export interface StoredRange {
 /** How long a node may take to begin its answer, in milliseconds. */
 const answerMs = 10_000;
 
+/** A piece of a busy log fills in this time at 13 MB/s; a fifth of the 50 ms that a line may take to its reader. In milliseconds. */
+const gatherMs = 10;
+
 /** There is a Pod, but no such log: the container has not begun, or was never restarted. */
 export class NoSuchLogError extends Error {
   override readonly name = "NoSuchLogError";
@@ -57,6 +60,7 @@ export async function openStored(
       },
       accept: "*/*",
       timeoutMs: answerMs,
+      gatherMs,
       signal,
     });
     return unbroken(bytes, name);

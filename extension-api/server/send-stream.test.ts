@@ -80,3 +80,12 @@ test("a reader who goes away ends the stream at once", async () => {
   await sent;
   expect({ read: source.read, pending: clock.pending }).toEqual({ read: 1, pending: 0 });
 });
+
+test("characters of several bytes go out whole", async () => {
+  const connection = new Connection(100);
+  async function* one() {
+    yield ['"grün"', '"😀"', '"a"'];
+  }
+  await sendStream(one(), connection, new VirtualClock(), () => {});
+  expect(connection.text).toBe('"grün"\n"😀"\n"a"\n');
+});

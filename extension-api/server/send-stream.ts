@@ -27,11 +27,22 @@ export async function sendStream(
 ): Promise<void> {
   for await (const batch of batches) {
     if (outgoing.destroyed) return;
-    const bytes = Buffer.from(`${batch.join("\n")}\n`);
+    const bytes = encode(batch);
     sent(batch.records ?? batch.length, bytes.length);
     if (!outgoing.write(bytes) && !(await room(outgoing, clock))) return;
   }
   outgoing.end();
+}
+
+/** Line by line: joined they would be a text that V8 gives pages of its own, which the kernel has to clear each time. */
+function encode(lines: Lines): Buffer {
+  const bytes = Buffer.allocUnsafe(lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0));
+  let size = 0;
+  for (const line of lines) {
+    size += bytes.write(line, size);
+    bytes[size++] = 0x0a;
+  }
+  return bytes;
 }
 
 /** Resolves with true when there is room again, with false when the reader is gone or takes nothing. */

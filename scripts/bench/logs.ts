@@ -21,6 +21,8 @@ const { values } = parseArgs({
     mb: { type: "string" },
     /** Runs that do so, one after the other; of the service alone: no matter. */
     runs: { type: "string", default: "4" },
+    /** The client waits for each record, as the SDK does, and not for batches, as `krt` does. */
+    "one-by-one": { type: "boolean", default: false },
     cluster: { type: "boolean", default: false },
     local: { type: "boolean", default: false },
     image: { type: "string", default: "localhost/kruntimes-bash:test" },
@@ -77,7 +79,12 @@ async function endToEnd(title: string, kubeconfig: string | undefined, directory
         `${messageBytes}-byte lines, the log of a container of its own, without us: ${floor.toFixed(1)} MB/s`,
       );
     }
-    const { printedMB, receivedMB, seconds, cpu } = await bench.throughput(messageBytes, printed, Number(values.runs));
+    const { printedMB, receivedMB, seconds, cpu } = await bench.throughput(
+      messageBytes,
+      printed,
+      Number(values.runs),
+      values["one-by-one"],
+    );
     console.log(
       `${messageBytes}-byte lines: ${(receivedMB / seconds).toFixed(1)} MB/s by the clock (${receivedMB.toFixed(1)} of ` +
         `${printedMB.toFixed(1)} MB came in ${seconds.toFixed(1)} s); ${perMB(cpu, receivedMB)}`,

@@ -5,7 +5,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { New } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { createLogs, fromStart } from "#client/logs/logs.ts";
+import { createLogs, fromStart, type LogItem } from "#client/logs/logs.ts";
 import { namespaces, type Pod, pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
@@ -88,18 +88,20 @@ export class EndToEnd implements AsyncDisposable {
    * Runs on the one Pod print lines as fast as they can, one after the other since a Run may do so for 16 MiB only, each with a follower.
    * The lines are made before, as the way of the log is what is measured. A first Run is not counted: programs that just began
    * compile themselves.
+   *
+   * @param oneByOne the client waits for each record, as the SDK does; otherwise for those that came together, as `krt` does
    */
-  async throughput(messageBytes: number, printed: number, count: number): Promise<EndToEndResult> {
+  async throughput(messageBytes: number, printed: number, count: number, oneByOne = false): Promise<EndToEndResult> {
     const lines = Math.ceil(printed / (messageBytes + 1));
     const made = '"$TMPDIR/lines"';
     const script = `yes '${messageOf(messageBytes)}' | head -n ${lines} > ${made}; sleep 0.5; cat ${made}`;
-    await this.#read(script);
+    await this.#read(script, lines * (messageBytes + 1), oneByOne);
     await quiet();
     const used = countCpu(this.#nameOf);
     let received = 0;
     let seconds = 0;
     for (let n = 0; n < count; n++) {
-      const read = await this.#read(script);
+      const read = await this.#read(script, lines * (messageBytes + 1), oneByOne);
       received += read.received;
       seconds += read.seconds;
       await quiet();
@@ -138,19 +140,27 @@ export class EndToEnd implements AsyncDisposable {
    *
    * @returns bytes that came, and seconds from the moment in which the agent had the first of them until the last was here
    */
-  async #read(script: string): Promise<{ readonly received: number; readonly seconds: number }> {
+  async #read(
+    script: string,
+    printed: number,
+    oneByOne: boolean,
+  ): Promise<{ readonly received: number; readonly seconds: number }> {
     const run = await this.#start(script);
     // Before its start is known, the log is read from a minute back: that would be the Run before.
     await until(async () => (await this.#client.of(runs).get(run)).status?.startTime !== undefined);
     let firstMs = 0;
     let lastMs = 0;
     let received = 0;
-    for await (const { stream, time, message } of await this.#follow(run)) {
-      if (stream !== "stdout") continue;
+    const take = ({ stream, time, message }: LogItem) => {
+      if (stream !== "stdout") return;
       if (received === 0) firstMs = Date.parse(time);
       received += message.length + 1;
-      lastMs = Date.now();
-    }
+      // Not for each line: asking the clock would be a tenth of the client's time.
+      if (received >= printed) lastMs = Date.now();
+    };
+    if (oneByOne) for await (const item of await this.#follow(run).stream()) take(item);
+    else for await (const items of await this.#follow(run).batches(undefined, "last")) items.forEach(take);
+    lastMs ||= Date.now();
     return { received, seconds: (lastMs - firstMs) / 1000 };
   }
 
@@ -158,7 +168,7 @@ export class EndToEnd implements AsyncDisposable {
   async delays(count: number): Promise<readonly number[]> {
     const run = await this.#start(`for n in $(seq ${count}); do date +%s%N; sleep 0.05; done`);
     const delays: number[] = [];
-    for await (const { message } of await this.#follow(run)) {
+    for await (const { message } of await this.#follow(run).stream()) {
       delays.push(performance.timeOrigin + performance.now() - Number(message) / 1e6);
     }
     return delays.sort((a, b) => a - b);
@@ -173,7 +183,7 @@ export class EndToEnd implements AsyncDisposable {
 
   #follow({ name, namespace }: { readonly name: string; readonly namespace: string }) {
     const logs = createLogs({ transport: this.#transport, clock: systemClock, random: systemRandom });
-    return logs.getLogs(namespace, name, { follow: true, cursor: fromStart }).stream();
+    return logs.getLogs(namespace, name, { follow: true, cursor: fromStart });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

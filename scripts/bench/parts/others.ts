@@ -26,7 +26,7 @@ export async function logs({ kubeconfig, image }: Site, table: Table, repeats: n
   for (let n = 0; n < repeats; n++) {
     table.add("printed line to its reader, p50 ms", percentile(await bench.delays(30), 0.5), { budget: "50 ms" });
     for (const bytes of [100, 8000]) {
-      const { receivedMB, seconds } = await bench.throughput(bytes, 8e6, 1);
+      const { receivedMB, seconds } = await bench.throughput(bytes, 15e6, 4);
       table.add(`log of one Pod, lines of ${bytes} bytes, MB/s`, receivedMB / seconds, { budget: "at least 20" });
     }
   }
