@@ -25,9 +25,14 @@ export async function logs({ kubeconfig, image }: Site, table: Table, repeats: n
   await using bench = await EndToEnd.make(kubeconfig, image, "");
   for (let n = 0; n < repeats; n++) {
     table.add("printed line to its reader, p50 ms", percentile(await bench.delays(30), 0.5), { budget: "50 ms" });
-    for (const bytes of [100, 8000]) {
+    for (const bytes of [100, 1000, 8000]) {
+      // Only a local cluster has a kubeconfig of its own, and nothing of which our way would be a part.
+      const floor = kubeconfig === undefined ? { floor: await bench.floor(bytes, 15e6) } : {};
       const { receivedMB, seconds } = await bench.throughput(bytes, 15e6, 4);
-      table.add(`log of one Pod, lines of ${bytes} bytes, MB/s`, receivedMB / seconds, { budget: "at least 20" });
+      table.add(`log of one Pod, lines of ${bytes} bytes, MB/s`, receivedMB / seconds, {
+        ...floor,
+        budget: "at least 20",
+      });
     }
   }
 }
