@@ -65,6 +65,7 @@ export const adapters: readonly string[] = [
   "kube/system-random.ts",
   "kube/testing/virtual-clock.ts",
   "kube/testing/",
+  "kube/streamed-answer.ts",
   "kube/whole-answer.ts",
   "kube/http-transport.ts",
   "kube/kubeconfig.ts",
