@@ -1,5 +1,6 @@
 /** Adapter: an answer that is read as it comes, without the stream that `request` of undici would make for it. */
 import type { Dispatcher } from "undici";
+import { abortableCall } from "#kube/abortable-call.ts";
 import { Pieces, type PiecesOptions } from "#kube/pieces.ts";
 
 export interface StreamedAnswer extends Pick<Dispatcher.ResponseData, "statusCode" | "headers"> {
@@ -26,28 +27,23 @@ export function streamedAnswer(
     close: () => call?.abort(new Error("the answer is not read any more")),
   };
   const body = new Pieces(source, options);
-  // A request that waits for a connection cannot be taken back; it is aborted when it has one, before anything is sent.
-  const abort = () => {
-    reject(signal.reason);
-    call?.abort(signal.reason);
-  };
-  signal.addEventListener("abort", abort);
+  const abortable = abortableCall(signal, reject);
   dispatcher.dispatch(request, {
     onRequestStart(controller) {
       call = controller;
-      if (signal.aborted) abort();
+      abortable.start(controller);
     },
     onResponseStart(_, statusCode, headers) {
       if (statusCode >= 200) resolve({ statusCode, headers, body });
     },
     onResponseData: (_, part) => body.push(part),
     onResponseEnd() {
-      signal.removeEventListener("abort", abort);
+      abortable.end();
       call = undefined;
       body.end();
     },
     onResponseError(_, error) {
-      signal.removeEventListener("abort", abort);
+      abortable.end();
       call = undefined;
       reject(error);
       body.end(error);

@@ -1,5 +1,6 @@
 /** Adapter: an answer that is read to its end, without the stream that `request` of undici would make for it. */
 import type { Dispatcher } from "undici";
+import { abortableCall } from "#kube/abortable-call.ts";
 import { TransportError } from "#kube/transport.ts";
 
 export interface WholeAnswer extends Pick<Dispatcher.ResponseData, "statusCode" | "headers"> {
@@ -20,20 +21,11 @@ export function wholeAnswer(
 ): Promise<WholeAnswer> {
   const { promise, resolve, reject } = Promise.withResolvers<WholeAnswer>();
   let head: Omit<WholeAnswer, "body"> = { statusCode: 0, headers: {} };
-  let call: Dispatcher.DispatchController | undefined;
   const parts: Buffer[] = [];
   let bytes = 0;
-  // A request that waits for a connection cannot be taken back; it is aborted when it has one, before anything is sent.
-  const abort = () => {
-    reject(signal.reason);
-    call?.abort(signal.reason);
-  };
-  signal.addEventListener("abort", abort);
+  const abortable = abortableCall(signal, reject);
   dispatcher.dispatch(request, {
-    onRequestStart(controller) {
-      call = controller;
-      if (signal.aborted) abort();
-    },
+    onRequestStart: abortable.start,
     onResponseStart(_, statusCode, headers) {
       head = { statusCode, headers };
     },
@@ -44,11 +36,11 @@ export function wholeAnswer(
       else parts.push(part);
     },
     onResponseEnd() {
-      signal.removeEventListener("abort", abort);
+      abortable.end();
       resolve({ ...head, body: parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts) });
     },
     onResponseError(_, error) {
-      signal.removeEventListener("abort", abort);
+      abortable.end();
       reject(error);
     },
   });

@@ -6,8 +6,9 @@ import { type ControllerDeps, controllerOf } from "#controllers/informers.ts";
 import { clusterRoles, networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { isTerminating } from "#kube/events.ts";
 import { createInformer } from "#kube/informer.ts";
+import { orNothing } from "#kube/or-nothing.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { isAlreadyExists, isNotFound } from "#kube/transport.ts";
+import { isAlreadyExists } from "#kube/transport.ts";
 import { heldBy, identityName, isLeftOver, networkPolicyOf, roleBindingOf, serviceAccountOf } from "./identity.ts";
 import type { ClusterSettings } from "./on-cluster.ts";
 import { type Problem, refusal } from "./problem.ts";
@@ -97,11 +98,7 @@ function createPart<T extends KubeObject>(
 
   async function remove(live: T): Promise<void> {
     const { uid, resourceVersion } = live.metadata;
-    try {
-      await api.delete(live.metadata, { preconditions: { uid, resourceVersion } });
-    } catch (error) {
-      if (!isNotFound(error)) throw error;
-    }
+    await orNothing(api.delete(live.metadata, { preconditions: { uid, resourceVersion } }));
     informer.noteDelete(live);
   }
 
