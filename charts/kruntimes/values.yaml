@@ -140,6 +140,8 @@ gateway:
   # Writes that address into the ConfigMap kruntimes-gateway of namespace kube-public, where krt and the SDKs look for it. One
   # release of a cluster can.
   advertise: true
+  # Origins of web pages that may call the gateway from a browser (CORS), for example [https://app.example.com].
+  allowedOrigins: []
   # A ConfigMap whose ca.crt has signed certificates of users, who may then call functions and connect to sessions without a token.
   # Whoever has its key can be every user here. Where the cluster's own authority signs them: kube-root-ca.crt.
   clientCAConfigMap: ""
