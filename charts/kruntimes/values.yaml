@@ -165,6 +165,11 @@ policies:
   # Whoever creates a WorkflowAction needs its verb (suspend, resume, stop, terminate, retry) on that WorkflowRun.
   workflowActionVerbs: false
 
+sessions:
+  # Requires the verb create on runs/session, in addition to get, to connect to a session. Recommended: without it, a read-only role
+  # with get on every resource can run commands in sessions (docs/security.md).
+  requireCreate: false
+
 rbac:
   # Adds rights on our kinds to the ClusterRoles view, edit and admin of the cluster.
   aggregateToDefaultRoles: true

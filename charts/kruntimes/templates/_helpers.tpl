@@ -52,6 +52,11 @@ system:serviceaccount:{{ .root.Release.Namespace }}:{{ include "kruntimes.compon
 --installation={{ .Release.Namespace }}/{{ include "kruntimes.fullname" . }}
 {{- end -}}
 
+{{/* Not empty when sessions.requireCreate is set. The value is absent after an upgrade with --reuse-values. */}}
+{{- define "kruntimes.sessionsRequireCreate" -}}
+{{- if dig "sessions" "requireCreate" false .Values.AsMap }}true{{ end }}
+{{- end -}}
+
 {{/*
 Not empty for the release that has the kinds, their admission, the scheduler and the controller. A cluster has them once: the policies of
 each would refuse what the other writes.
