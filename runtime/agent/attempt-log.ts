@@ -15,8 +15,16 @@ export class AttemptLog {
   readonly #deps: AgentDeps;
   #secrets: readonly string[] | undefined;
   #log: RunLog | undefined;
-  /** For every text that leaves the agent, but for the log, which has a masker of its own. */
-  mask: TextMask = (text) => text;
+  /** Values that the log of a workflow step masks in addition to the step's own Secrets. */
+  #sharedSecrets: readonly Buffer[] = [];
+  /** Built on first use, because most attempts never report an error. */
+  #mask: TextMask | undefined;
+
+  /** Masks a message before it leaves the agent. It hides every value that the log hides at that time. */
+  readonly mask: TextMask = (text) => {
+    this.#mask ??= textMask([...this.secrets, ...this.#sharedSecrets.map(String)]);
+    return this.#mask(text);
+  };
 
   constructor(deps: AgentDeps) {
     this.#deps = deps;
@@ -29,7 +37,27 @@ export class AttemptLog {
 
   keepSecret(secrets: readonly string[]): void {
     this.#secrets = secrets;
-    this.mask = textMask(secrets);
+    this.#mask = undefined;
+  }
+
+  #keepShared(secrets: readonly Buffer[]): void {
+    this.#sharedSecrets = secrets;
+    this.#mask = undefined;
+  }
+
+  async #sharedMasks(run: Run): Promise<Partial<RunLogOptions>> {
+    const workspace = sharesIn(run);
+    if (workspace === undefined) return {};
+    const shared = await sharedMasks(this.#deps, { workspace, ...run.spec.mode?.task?.shared }, this.secrets);
+    this.#keepShared(shared.secrets);
+    return {
+      secrets: shared.secrets,
+      onMasks: async (values) => {
+        const patterns = await shared.onMasks?.(values);
+        if (patterns !== undefined) this.#keepShared(patterns);
+        return patterns;
+      },
+    };
   }
 
   open(id: ExecutionId, masks: Partial<RunLogOptions> = {}): RunLog {
@@ -43,13 +71,7 @@ export class AttemptLog {
     const { references, self } = this.#deps;
     const recalled = this.#secrets ? undefined : await secretsNow(run.spec, new Lookup(references, self.runtime));
     if (recalled !== undefined) this.keepSecret(recalled.secrets);
-    const workspace = sharesIn(run);
-    const log = this.open(
-      id,
-      workspace === undefined
-        ? {}
-        : await sharedMasks(this.#deps, { workspace, ...run.spec.mode?.task?.shared }, this.secrets),
-    );
+    const log = this.open(id, await this.#sharedMasks(run));
     if (recalled !== undefined) await log.system("the agent restarted; earlier records are in the log before");
     if (recalled?.isComplete === false) {
       await log.system("a Secret of this Run is gone: if the program prints its value, it is not masked");

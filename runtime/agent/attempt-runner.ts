@@ -96,7 +96,7 @@ export class AttemptRunner {
     this.epoch = run.status?.assignmentEpoch ?? 0;
     this.requests = requestsOf(run.spec) ?? {};
     this.#log = new AttemptLog(context.deps);
-    const logger = maskedLogger(context.deps.logger, (text) => this.#log.mask(text));
+    const logger = maskedLogger(context.deps.logger, this.#log.mask);
     this.#context = { ...context, deps: { ...context.deps, logger } };
     this.#run = run;
     // A Run that is Scheduled gets the next number by its claim.
@@ -215,7 +215,7 @@ export class AttemptRunner {
         });
         return;
       case "collect":
-        this.#answer(() => collect(deps, this.#layout, this.#log.secrets));
+        this.#answer(() => collect(deps, this.#layout, this.#log));
         return;
       case "upload":
         this.#answer((signal) => upload(this.#context, this.#run, this.#layout, this.#log.secrets, signal));
@@ -349,7 +349,7 @@ export class AttemptRunner {
 
   /** Puts a session or function in place. */
   async #serve(base: ExecuteRequest): Promise<AttemptEvent> {
-    const place = { layout: this.#layout, log: () => this.#log.open(this.id) };
+    const place = { layout: this.#layout, log: () => this.#log.open(this.id), mask: this.#log.mask };
     this.#host = createService(this.#context.deps, this.#run, base, place, async (eventAt, isDone) => {
       const written = await this.#write(eventAt, isDone);
       if (written.kind === "written") this.#run = written.run;

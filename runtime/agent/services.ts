@@ -5,6 +5,7 @@ import type { RunLayout } from "#files/layout.ts";
 import type { RunEvent } from "#machines/run.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
+import type { TextMask } from "#runtime/logs/text-mask.ts";
 import type { AgentDeps } from "./deps.ts";
 import { createFunction } from "./functions/create.ts";
 import type { Service } from "./service.ts";
@@ -22,14 +23,14 @@ export const isService = (run: Run): boolean => modeOf(run.spec) !== "task";
  * What serves the requests of a Run.
  *
  * @param base what its processes are started with
- * @param place where its files are, and its log
+ * @param place its files, its log, and the mask for its error messages
  * @param write writes a move of the Run; false when the Run is not ours any more
  */
 export function createService(
   deps: AgentDeps,
   run: Run,
   base: ExecuteRequest,
-  place: { readonly layout: RunLayout; readonly log: () => RunLog },
+  place: { readonly layout: RunLayout; readonly log: () => RunLog; readonly mask: TextMask },
   write: (event: (now: number) => RunEvent, isDone: (live: Run) => boolean) => Promise<boolean>,
 ): ServiceHost {
   const { clock, logger, executor, files, serviceEndpoint } = deps;
@@ -46,7 +47,7 @@ export function createService(
   const idleMs = seconds(session?.idleTimeoutSeconds ?? called?.idleTimeoutSeconds);
   const make = (changed: () => void): Service =>
     called === undefined
-      ? new Session({ clock, logger, executor, files, base, changed, ...settings })
+      ? new Session({ clock, logger, executor, files, base, changed, mask: place.mask, ...settings })
       : createFunction(deps, run, called, { base, ...place, changed });
   return new ServiceHost(make, {
     clock,

@@ -9,7 +9,7 @@ import type { AttemptEvent } from "#machines/attempt.ts";
 import { collectArtifacts } from "#runtime/artifacts/collect.ts";
 import { impatientStore } from "#runtime/artifacts/impatient-store.ts";
 import { ArtifactInputError, stageInputs } from "#runtime/artifacts/stage.ts";
-import { textMask } from "#runtime/logs/text-mask.ts";
+import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
 import { revealing } from "#runtime/outputs/revealing.ts";
 import { ArtifactInvalidError, type ArtifactStore, mayHeal, StoreUnavailableError } from "#stores/port.ts";
@@ -51,12 +51,16 @@ function stagingOwner({ metadata, spec }: Run): string {
 
 /**
  * Reads what the program left: outputs, and how many artifacts there are to store.
- * @param secrets values that must not become visible in the status
+ * Neither the outputs nor an error that quotes them may reveal a Secret in the status.
  */
-export async function collect(deps: AgentDeps, layout: RunLayout, secrets: readonly string[]): Promise<AttemptEvent> {
+export async function collect(
+  deps: AgentDeps,
+  layout: RunLayout,
+  { secrets, mask }: { readonly secrets: readonly string[]; readonly mask: TextMask },
+): Promise<AttemptEvent> {
   if (hasNoResults(deps.files, layout)) return { type: "COLLECTED", outputs: {}, artifacts: 0 };
   try {
-    const parsed = parseOutputs(await readOutputsFile(deps.files, layout, outputReadBytes), textMask(secrets));
+    const parsed = parseOutputs(await readOutputsFile(deps.files, layout, outputReadBytes), mask);
     if (!parsed.ok) return { type: "FAILED", reason: parsed.reason, message: parsed.message };
     const leak = revealedBy(parsed.outputs, secrets);
     if (leak !== undefined) return { type: "FAILED", reason: "OutputsInvalid", message: leak };

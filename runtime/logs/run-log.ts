@@ -144,6 +144,11 @@ export class RunLog {
     await this.#emit([{ ...this.#record("system", last, timestamp(this.#options.clock.now())), last: true }]);
   }
 
+  /** A masker for a writer that shares this log: output of other writers may come between the two halves of a Secret. */
+  createMasker(): Masker {
+    return new Masker(this.#options.secrets);
+  }
+
   /** The end of stderr, for failure messages; secrets are masked in it. */
   stderrTail(): string {
     return this.#tail.text();

@@ -24,3 +24,12 @@ test("what an attempt logs has no value either: not in texts, errors, their stac
   expect([shown.name, shown.message, shown.cause.message]).toEqual(["TypeError", "no file ***", "ENOENT ***"]);
   expect(`${shown.stack}${shown.cause.stack}`).not.toContain("s3cret");
 });
+
+test.each([
+  ["Python's repr", String.raw`p@ss\\w"o\'rd!`],
+  ["Node's inspect", String.raw`p@ss\\w"o'rd!`],
+  ["encodeURIComponent", "p%40ss%5Cw%22o'rd!"],
+  ["Python's quote", "p%40ss%5Cw%22o%27rd%21"],
+])("a value is masked after %s has escaped it", (_, escaped) => {
+  expect(textMask([String.raw`p@ss\w"o'rd!`])(`<${escaped}>`)).toBe("<***>");
+});

@@ -1,13 +1,24 @@
 import type { Logger } from "#kube/ports.ts";
-import { Masker, secretPatterns } from "./masker.ts";
+import { Masker, minSecretBytes, secretPatterns } from "./masker.ts";
 
 /** Replaces what is nobody's business in a text. */
 export type TextMask = (text: string) => string;
 
-/** Masks values of Secrets as logs do, also where a message has a value in quotes with its special characters written out. */
+/** The ways in which error messages quote a value: as it is, as JSON, as Python and Node.js print strings, and in a URL. */
+function spellingsOf(line: string): string[] {
+  const json = JSON.stringify(line).slice(1, -1);
+  const printed = json.replaceAll('\\"', '"');
+  const inUrl = encodeURIComponent(line.toWellFormed());
+  const inStrictUrl = inUrl.replace(/[!'()*]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`);
+  return [line, json, printed, printed.replaceAll("'", "\\'"), inUrl, inStrictUrl];
+}
+
+/** Masks the values of Secrets as logs do, and also in their escaped forms. */
 export function textMask(secrets: readonly string[]): TextMask {
   const lines = secrets.flatMap((secret) => secret.split(/\r?\n/));
-  const patterns = secretPatterns([...lines, ...lines.map((line) => JSON.stringify(line).slice(1, -1))]);
+  const patterns = secretPatterns(
+    lines.filter((line) => Buffer.byteLength(line) >= minSecretBytes).flatMap(spellingsOf),
+  );
   if (patterns.length === 0) return (text) => text;
   return (text) => {
     const masker = new Masker(patterns);
@@ -29,6 +40,7 @@ export function maskedLogger(logger: Logger, mask: TextMask): Logger {
 
 function masked(value: unknown, mask: TextMask): unknown {
   if (typeof value === "string") return mask(value);
+  if (Array.isArray(value)) return value.map((item) => masked(item, mask));
   if (!(value instanceof Error)) return value;
   const shown = new Error(mask(value.message), value.cause === undefined ? {} : { cause: masked(value.cause, mask) });
   shown.name = value.name;

@@ -39,7 +39,7 @@ export class SessionStage {
     const { clock, executor, files } = this;
     const base = { runUid: "u", attempt: 1, bootId: executor.bootId, workingDir: "/w", args: [], env: { OF: "run" } };
     const limits = { parallelism: 1, queueSize: 1, timeoutMs: 60_000, terminalTimeoutMs: undefined };
-    return new Session({ clock, executor, files, base, logger: silentLogger, changed, ...limits });
+    return new Session({ clock, executor, files, base, logger: silentLogger, changed, mask: String, ...limits });
   }
 
   async open(): Promise<Session> {

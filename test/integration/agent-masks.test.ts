@@ -39,3 +39,16 @@ test.each([
 ])("after masks that are too %s nothing more is shown", async (_, commands) => {
   expect((await logOf("one", commands, "later")).at(-1)).toContain("more than can be masked");
 });
+
+test("a status message that quotes the outputs file hides what the log hides", async () => {
+  world.programs.set("step", () => ({
+    durationMs: 100,
+    output: [{ data: "::add-mask::named-value\n" }],
+    writesFiles: [{ path: "$KRUNTIME_OUTPUTS", content: "from-the-secret named-value\n" }],
+  }));
+  await world.createRun("step", { workspace: { name: "ws" }, mode: { task: { shared: { maskedSecret: "of-job" } } } });
+  world.start();
+  await world.assign("step");
+  expect((await world.untilOver("step")).message).toContain('"*** ***" is neither KEY=VALUE');
+  world.crash();
+});

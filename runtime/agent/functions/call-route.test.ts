@@ -2,12 +2,15 @@ import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
+import { textMask } from "#runtime/logs/text-mask.ts";
 import { CallFailedError, type FunctionAnswer } from "./call.ts";
 import { answerCall, maxCallBytes } from "./call-route.ts";
 
+const secret = "hunter2hunter2";
+
 async function ask(answer: (response: ServerResponse) => FunctionAnswer, init: RequestInit = {}): Promise<Response> {
   const server = createServer((request, response) => {
-    answerCall(request, response, () => ({ call: async () => answer(response) }));
+    answerCall(request, response, () => ({ call: async () => answer(response), mask: textMask([secret]) }));
   }).listen(0, "127.0.0.1");
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, "listening");
@@ -69,4 +72,18 @@ test.each([
   [maxCallBytes + 1, 413],
 ])("a body of %i bytes is answered with %i", async (bytes, code) => {
   expect((await ask(() => ({ contentType: "text/plain" }), { body: Buffer.alloc(bytes) })).status).toBe(code);
+});
+
+test("a Secret is masked in the message and the trace, also where a long text is shortened", async () => {
+  const text = `${secret} `.repeat(5000);
+  const response = await ask(() => {
+    throw new CallFailedError("HandlerFailed", `first ${text}`, `${text} last`);
+  });
+  const body = await response.text();
+  expect(JSON.parse(body)).toMatchObject({
+    message: expect.stringMatching(/^first \*\*\* /),
+    details: { causes: [{ reason: "Trace", message: expect.stringMatching(/\*\*\* +last$/) }] },
+  });
+  expect(body).not.toMatch(/hun|er2/);
+  expect(body.length).toBeLessThan(13_000);
 });

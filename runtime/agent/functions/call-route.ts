@@ -4,11 +4,14 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { ApiStatus } from "#api/meta.ts";
 import { drained } from "#kube/process/drained.ts";
 import { failure } from "#kube/transport.ts";
-import { CallFailedError, type CallFailure, type FunctionAnswer, type FunctionCall } from "./call.ts";
+import type { FunctionAnswer, FunctionCall } from "./call.ts";
+import { callStatus } from "./call-status.ts";
 
 /** Whoever takes calls. */
 export interface Callable {
   call(call: FunctionCall): Promise<FunctionAnswer>;
+  /** Hides the values of the function's Secrets. */
+  mask(text: string): string;
 }
 
 /** `POST /runs/UID/call`, or any request below `/runs/UID/http/` for handlers that look at it. */
@@ -18,17 +21,6 @@ const form = /^\/runs\/([A-Za-z0-9-]+)\/(call|http)(\/[^?]*)?(?:\?(.*))?$/s;
 export const maxCallBytes = 1024 * 1024;
 const callIdHeader = "kruntimes-call-id";
 const failureHeader = "kruntimes-failure";
-
-/** Status codes of failed calls. */
-const codes: Readonly<Record<CallFailure, number>> = {
-  InvalidInput: 400,
-  HandlerFailed: 500,
-  TooManyCalls: 429,
-  CallTimeout: 504,
-  WorkerLost: 502,
-  Finalizing: 409,
-  AnswerTooLarge: 502,
-};
 
 /**
  * Answers one request.
@@ -72,7 +64,11 @@ async function answer(
   } catch (error) {
     if (response.headersSent)
       response.destroy(); // the client sees that the stream broke off
-    else refuse(response, statusOf(error));
+    else
+      refuse(
+        response,
+        callStatus(error, (text) => callable.mask(text)),
+      );
   }
 }
 
@@ -122,16 +118,6 @@ async function send(response: ServerResponse, given: FunctionAnswer, accept: str
 const data = Buffer.from("data: ");
 const newline = Buffer.from("\n");
 const blankLine = Buffer.from("\n\n");
-
-function statusOf(error: unknown): ApiStatus {
-  if (!(error instanceof CallFailedError)) return failure(500, "InternalError", "the call failed inside the agent");
-  const { reason, message, trace } = error;
-  const details = {
-    ...(reason === "TooManyCalls" && { retryAfterSeconds: 1 }),
-    ...(trace !== undefined && { causes: [{ reason: "Trace", message: trace }] }),
-  };
-  return failure(codes[reason], reason, message, Object.keys(details).length > 0 ? details : undefined);
-}
 
 function refuse(response: ServerResponse, status: ApiStatus): void {
   const body = Buffer.from(JSON.stringify(status));

@@ -7,6 +7,7 @@ import { sourceDirectory } from "#runtime/agent/prepare.ts";
 import type { Service } from "#runtime/agent/service.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
+import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { CallFailedError } from "./call.ts";
 import { FunctionService } from "./function.ts";
 import { HandlerNotFoundError } from "./handler.ts";
@@ -28,11 +29,12 @@ export function createFunction(
     readonly base: ExecuteRequest;
     readonly layout: RunLayout;
     readonly log: () => RunLog;
+    readonly mask: TextMask;
     readonly changed: () => void;
   },
 ): FunctionService {
   const { clock, random, logger, executor, files, workers } = deps;
-  const { base, layout, log, changed } = place;
+  const { base, layout, log, mask, changed } = place;
   if (workers === undefined) throw new Error("the agent of this Pod serves no functions; restart the Pod");
   const { script: _, ...started } = base;
   const maxMemoryBytes = mode.workerMemory === undefined ? undefined : wholeNumber(mode.workerMemory);
@@ -47,6 +49,7 @@ export function createFunction(
     programs: layout.attemptDirectory,
     inputs: layout.inputs,
     log: log(),
+    mask,
     directory: sourceDirectory(run.spec, layout),
     handler: mode.handler,
     maxAnswerBytes,

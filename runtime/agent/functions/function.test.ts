@@ -27,6 +27,7 @@ async function functionOf(sources: Record<string, string>) {
     ...{ clock, random, logger, executor, files, port, directory, programs: directory, inputs: directory },
     base: { ...id, bootId: running.bootId, workingDir: directory, args: [], env: {} },
     log: new RunLog({ ...id, sink, clock, limits: defaultLogLimits, secrets: [] }),
+    mask: String,
     handler: "app.handle",
     maxAnswerBytes: 1000,
     settings: { parallelism: 1, queueSize: 1, callMs: 60_000 },

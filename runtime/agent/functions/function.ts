@@ -2,6 +2,7 @@ import type { ApiStatus } from "#api/meta.ts";
 import type { Logger } from "#kube/ports.ts";
 import { failure, type MessageSocket } from "#kube/transport.ts";
 import type { Service } from "#runtime/agent/service.ts";
+import type { TextMask } from "#runtime/logs/text-mask.ts";
 import type { FunctionAnswer, FunctionCall } from "./call.ts";
 import { findHandler, type Handler } from "./handler.ts";
 import { type PoolSettings, WorkerPool } from "./pool.ts";
@@ -9,6 +10,8 @@ import { type StarterDeps, WorkerStarter } from "./worker-starter.ts";
 
 export interface FunctionDeps extends Omit<StarterDeps, "signal"> {
   readonly logger: Logger;
+  /** Hides the values of Secrets in error messages and traces. */
+  readonly mask: TextMask;
   /** Where the source is. */
   readonly directory: string;
   /** `module.function` */
@@ -75,6 +78,10 @@ export class FunctionService implements Service {
 
   async connect(socket: MessageSocket): Promise<void> {
     socket.close();
+  }
+
+  mask(text: string): string {
+    return this.#deps.mask(text);
   }
 
   /** @throws CallFailedError */

@@ -1,4 +1,5 @@
 import type { OutputStream } from "#runtime/executor-client.ts";
+import type { Masker } from "#runtime/logs/masker.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 
 /** A line that never ends is logged in pieces of this size. */
@@ -12,24 +13,27 @@ const newline = 0x0a;
 export class WorkerOutput {
   readonly #log: RunLog;
   readonly #offset: number;
+  readonly #maskers: Record<OutputStream, Masker>;
   readonly #held: Record<OutputStream, Buffer> = { stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) };
 
   /** @param offset position of the first output of this agent in the log; it has to be beyond those of earlier ones */
   constructor(log: RunLog, offset: number) {
     this.#log = log;
     this.#offset = offset;
+    this.#maskers = { stdout: log.createMasker(), stderr: log.createMasker() };
   }
 
   async write(stream: OutputStream, bytes: Uint8Array, time: number): Promise<void> {
-    const all = Buffer.concat([this.#held[stream], bytes]);
-    const end = all.byteLength > maxHeldBytes ? all.byteLength : all.lastIndexOf(newline) + 1;
+    const all = Buffer.concat([this.#held[stream], this.#maskers[stream].push(bytes)]);
+    const linesEnd = all.lastIndexOf(newline) + 1;
+    const end = all.byteLength - linesEnd > maxHeldBytes ? all.byteLength : linesEnd;
     this.#held[stream] = all.subarray(end);
     if (end > 0) await this.#log.write(stream, all.subarray(0, end), time, this.#offset);
   }
 
   async end(): Promise<void> {
     for (const stream of ["stdout", "stderr"] as const) {
-      const rest = this.#held[stream];
+      const rest = Buffer.concat([this.#held[stream], this.#maskers[stream].end()]);
       this.#held[stream] = Buffer.alloc(0);
       if (rest.byteLength > 0)
         await this.#log.write(stream, Buffer.concat([rest, Buffer.of(newline)]), undefined, this.#offset);

@@ -25,8 +25,10 @@ import {
   ExecutorUnavailableError,
   InvalidExecuteRequestError,
 } from "#runtime/executor-client.ts";
+import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { checkMessage, checkOperation } from "./check-message.ts";
 import { FileOperations } from "./file-operations.ts";
+import { maskMessage } from "./mask-message.ts";
 import { Operation, type OperationEvent } from "./operation.ts";
 import { Turns } from "./turns.ts";
 
@@ -35,6 +37,8 @@ export interface SessionDeps {
   readonly logger: Logger;
   readonly executor: ExecutorClient;
   readonly files: Files;
+  /** Hides the values of Secrets in error messages. */
+  readonly mask: TextMask;
   /** What every command is started with; its working directory is the one of the session. */
   readonly base: ExecuteRequest;
   readonly parallelism: number;
@@ -152,7 +156,8 @@ export class Session implements Service {
     attached: Map<string, AbortController>,
     left: AbortSignal,
   ): Promise<void> {
-    const say = (answer: ServerMessage, bytes?: Uint8Array) => socket.send(encodeMessage(answer, bytes));
+    const say = (answer: ServerMessage, bytes?: Uint8Array) =>
+      socket.send(encodeMessage(maskMessage(answer, this.#deps.mask), bytes));
     if (message.type === "list") {
       const operations = [...this.#operations.values()].map(({ id, state, terminal, text }) => ({
         id,
