@@ -156,8 +156,10 @@ export class AttemptRunner {
     this.#run = run;
     const { termination } = run.spec;
     if (termination === undefined) return;
-    if (termination.mode === "Drain" && this.#host !== undefined) {
-      this.#host.drain(termination.message ?? "a drain was asked for");
+    // After an agent restart, a service has no host until it is open again; it then observes the Run once more.
+    const isServing = this.#host !== undefined || (isService(run) && this.#snapshot.value === "Executing");
+    if (termination.mode === "Drain" && isServing) {
+      this.#host?.drain(termination.message ?? "a drain was asked for");
       return;
     }
     this.#termination = termination.message ?? "cancelled by user";
@@ -367,7 +369,11 @@ export class AttemptRunner {
 
   /** Waits until a service has come to its end by itself. */
   async #followService(): Promise<void> {
-    if (this.#host === undefined) {
+    const isDrainingFunction = this.#run.spec.mode?.function !== undefined && this.#run.status?.phase === "Finalizing";
+    if (this.#host === undefined && isDrainingFunction) {
+      // Its calls ended with the previous agent, and the executor may already reject new workers for this attempt.
+      await (await this.#log.openFor(this.#run, this.id)).end();
+    } else if (this.#host === undefined) {
       const variables = await programEnvironment(
         this.#run.spec,
         new Lookup(this.#context.deps.references, this.#context.deps.self.runtime),
@@ -379,8 +385,10 @@ export class AttemptRunner {
       this.observe(this.#run);
     }
     const end = await this.#host?.ended;
-    if (end?.kind === "expired") this.#send({ type: "TIMEOUT", message: end.message });
-    else this.#send({ type: "EXIT", exitCode: 0 });
+    if (end?.kind === "expired") return this.#send({ type: "TIMEOUT", message: end.message });
+    // Background processes must be gone before artifacts are collected and the slot is reused.
+    await killAttempt(this.#context.deps, this.id, "cancelled", this.#context.life);
+    this.#send({ type: "EXIT", exitCode: 0 });
   }
 
   /** The program's output and end; goes on while it is being killed, so that its last words are logged. */
