@@ -114,7 +114,8 @@ export class Reports {
     const written = this.#written.get(run.uid);
     if (cls?.waiting === undefined || written === undefined) return false;
     const { reason, message, hopeless } = cls.waiting;
-    const report = reportWaiting({ reason, message, hopeless, since, reasonSince: cls.reasonSince }, written, now);
+    const state = { reason, message, hopeless, interactive: run.interactive, since, reasonSince: cls.reasonSince };
+    const report = reportWaiting(state, written, now);
     switch (report.kind) {
       case "nothing":
         this.#due.delete(run.uid);

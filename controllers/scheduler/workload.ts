@@ -1,7 +1,7 @@
 import type { Run, RunAffinityTerm } from "#api/kinds/run.ts";
 import type { Amounts } from "#api/quantity.ts";
 import { referenceKey, referencesOf } from "#api/references.ts";
-import { requestsOf } from "#api/runs.ts";
+import { modeOf, requestsOf } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import { compileSelector, type Labels, type Selector } from "./label-selector.ts";
 
@@ -32,6 +32,8 @@ export interface Workload {
   readonly requests: Amounts;
   /** `isolation: Pod`: it has its Pod to itself. */
   readonly exclusive: boolean;
+  /** A session or a function: its creator waits for it to become ready. */
+  readonly interactive: boolean;
   readonly workspace: string | undefined;
   readonly priority: number;
   /** Creation, milliseconds since the epoch. */
@@ -68,6 +70,7 @@ export function workloadOf(run: Run, arrival: number): Workload {
     labels: labels ?? noLabels,
     requests: requestsOf(run.spec) ?? onePlace,
     exclusive: run.spec.isolation === "Pod",
+    interactive: modeOf(run.spec) !== "task",
     workspace: run.spec.workspace?.name,
     priority: run.spec.priority ?? 0,
     createdAt: parseTime(creationTimestamp) ?? 0,

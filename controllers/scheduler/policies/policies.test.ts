@@ -109,6 +109,11 @@ const reports: Record<string, { state: WaitState; written?: Written; now: number
     now: 65_000,
     want: write,
   },
+  "a session on a full Runtime reports its reason without the 30 s delay of a task": {
+    state: { ...waits, reason: "InsufficientCapacity", interactive: true, since: 0, reasonSince: 0 },
+    now: 200,
+    want: write,
+  },
   "the back-off that is over makes way for the reason of now": {
     state: waits,
     written: { reason: "BackingOff", message: "x", at: 0 },

@@ -6,6 +6,8 @@ export interface WaitState {
   readonly message: string;
   /** Waiting alone will not help. */
   readonly hopeless: boolean;
+  /** The Run is a session or a function, so a person or a program is blocked until it is placed. */
+  readonly interactive?: boolean;
   /** Since when the Run waits. */
   readonly since: number;
   /** Since when the reason is this one. */
@@ -29,11 +31,11 @@ export type Report =
 /**
  * A reason is written once it has held for this long. Most at the first decision: the short delay only lets the watches of
  * different kinds catch up with each other, so that a Run that came a moment before its Runtime is not written to for nothing. A
- * Pod that starts is a matter of seconds, and a full pool is nothing unusual before half a minute.
+ * Pod that starts is a matter of seconds, and a full pool is nothing unusual before half a minute, unless the Run is interactive.
  */
-export function delayOf({ reason, hopeless }: Pick<WaitState, "reason" | "hopeless">): number {
+function delayOf({ reason, hopeless, interactive }: WaitState): number {
   if (reason === "NoReadyPods") return 5000;
-  return reason === "InsufficientCapacity" && !hopeless ? 30_000 : 200;
+  return reason === "InsufficientCapacity" && !hopeless && !interactive ? 30_000 : 200;
 }
 
 /** Counts in a message change with every Pod; they are worth a write at most once a minute. */
