@@ -24,6 +24,8 @@ export const sessionCloseCodes = {
   ended: 4000,
   /** A message that cannot be read; the reason says why. */
   malformed: 4001,
+  /** A message was larger than {@link maxSessionMessageBytes}. */
+  tooLarge: 1009,
   /** The agent of the Pod ends or restarts: connect again. */
   goingAway: 1001,
 } as const;
@@ -36,7 +38,7 @@ export interface TerminalSize {
 /** A program. Exactly one of `argv` and `shell`. */
 export interface CommandOperation {
   readonly argv?: readonly string[];
-  /** A script for the shell of the Pod. */
+  /** A command string. It runs in bash if the image has bash, and in `sh` otherwise. */
   readonly shell?: string;
   /** Relative to the directory of the session, which is the default. */
   readonly directory?: string;
@@ -46,7 +48,9 @@ export interface CommandOperation {
   readonly input?: boolean;
   /** Runs it on a terminal of that size. Such a command waits for no other. */
   readonly terminal?: TerminalSize;
-  /** Milliseconds; the default is that of the session. */
+  /** Runs it beside the queue and without a default timeout. While no client is attached, only its latest output is kept. */
+  readonly background?: boolean;
+  /** Milliseconds, including the time in the queue. The default is the session's `operationTimeout`. */
   readonly timeoutMs?: number;
 }
 
@@ -131,7 +135,7 @@ export type ServerMessage =
   | { readonly type: "accepted"; readonly id: string }
   /** A command runs. */
   | { readonly type: "started"; readonly id: string; readonly seq: number }
-  /** Bytes of a stream follow. Events of an operation are numbered from 1 without gaps. */
+  /** Bytes of a stream follow. Events of an operation are numbered from 1; a gap means that unread output of a background command was discarded. */
   | { readonly type: "output"; readonly id: string; readonly seq: number; readonly stream: "stdout" | "stderr" }
   | { readonly type: "completed"; readonly id: string; readonly seq: number; readonly result: SessionResult }
   | {
@@ -149,6 +153,7 @@ export interface OperationInfo {
   readonly id: string;
   readonly state: "Waiting" | "Running" | "Done";
   readonly terminal: boolean;
+  readonly background?: boolean;
   /** The command, for people. */
   readonly text: string;
 }

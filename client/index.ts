@@ -38,8 +38,9 @@ export { type CallOptions, FunctionNotReadyError } from "#client/functions/funct
 export { FunctionAnswerError } from "#client/functions/values.ts";
 export { connectGateway, type GatewayClient, type GatewayOptions } from "#client/gateway/connect.ts";
 export { NoGatewayError } from "#client/gateway/place.ts";
-export { OperationFailedError, SessionEndedError } from "#client/sessions/errors.ts";
+export { OperationFailedError, SessionEndedError, SessionOpenTimeoutError } from "#client/sessions/errors.ts";
 export type { OpenSessionOptions } from "#client/sessions/open.ts";
+export type { SessionWaiting } from "#client/sessions/opening.ts";
 export type {
   CommandOptions,
   CommandResult,

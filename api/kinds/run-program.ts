@@ -137,7 +137,9 @@ export const Mode = Type.Object(
             }),
           ),
           operationTimeout: Type.Optional(
-            Duration("Longest time of one command (default 5m); with it, also of one on a terminal."),
+            Duration(
+              "Default timeout of a command (default 5m). If set, it also applies to terminals. A command can specify a longer or shorter timeout. Background commands have no default timeout.",
+            ),
           ),
         },
         { description: "Stay open for commands and file operations, with files that stay between them." },

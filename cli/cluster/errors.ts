@@ -1,7 +1,7 @@
 import { causeIn } from "#api/causes.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { ownResources, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
-import { OperationFailedError, SessionEndedError } from "#client/sessions/errors.ts";
+import { OperationFailedError, SessionEndedError, SessionOpenTimeoutError } from "#client/sessions/errors.ts";
 import { namespaces } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isNotFound, StatusError, TransportError } from "#kube/transport.ts";
@@ -18,6 +18,10 @@ export type Place = Pick<Session, "client" | "server" | "namespace">;
  * An answer of the cluster as one line and the next step. Anything that is none stays what it is.
  */
 export async function clusterError(error: unknown, place: Place): Promise<unknown> {
+  if (error instanceof SessionOpenTimeoutError) {
+    const advice = "Close a session (see `krt session list`), add replicas to the Runtime, or raise --open-timeout.";
+    return refusal(error.message, error, exitCodes.timeout, advice);
+  }
   if (error instanceof SessionEndedError) {
     return refusal(error.message, error, exitCodes.refused, "`krt session start` opens another one.");
   }

@@ -4,20 +4,23 @@ import { isTerminal, unfinishedRuns } from "#api/runs.ts";
 import { createHandle } from "#client/cluster/handle.ts";
 import { executedRun } from "#client/runs/handle.ts";
 import { type OpenSessionOptions, openSession } from "#client/sessions/open.ts";
+import { onNewReason } from "#client/sessions/opening.ts";
 import { joinSession, type Session, whenReady } from "#client/sessions/session.ts";
 import { printable } from "#client/text.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster, type Session as Talk } from "../cluster/session.ts";
+import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { tableLines } from "../output/table.ts";
 import { blameFiles, download, parseCopy, upload } from "../sessions/copy.ts";
-import { commandIn } from "../sessions/exec-words.ts";
-import { follow, putThrough, requireTerminal, terminalSize } from "../sessions/interactive.ts";
+import { checkExecFlags, commandIn } from "../sessions/exec-words.ts";
+import { detach, follow, putThrough, requireTerminal, terminalSize } from "../sessions/interactive.ts";
+import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTimeout } from "../sessions/opening.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
 
-interface StartFlags extends ClusterFlags {
+interface StartFlags extends ClusterFlags, OpenTimeoutFlags {
   readonly runtime: string;
   readonly name?: string;
   readonly env?: Readonly<Record<string, string>>;
@@ -29,6 +32,8 @@ interface StartFlags extends ClusterFlags {
 
 interface ExecFlags extends ClusterFlags {
   readonly stdin?: true;
+  readonly background?: true;
+  readonly shell?: string;
   readonly directory?: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly timeout?: number;
@@ -56,40 +61,49 @@ export const addSession: AddCommand = (parent, env, end) => {
     .option("--timeout <duration>", "end it after so long in any case", duration)
     .action(async (flags: StartFlags) => {
       await inCluster(flags, env, async (talk) => {
-        const session = await openSession({ ...optionsOf(flags), signal: env.interrupted }, talk);
+        const session = await openSession(optionsOf(flags, env), talk);
         session.disconnect();
         env.out.write(`${session.run.name}\n`);
       });
       end(exitCodes.succeeded);
     });
-  withExamples(withClusterOptions(start), env, "session start", [
+  withExamples(withClusterOptions(withOpenTimeout(start)), env, "session start", [
     ["On the Runtime bash", "session start"],
     ["One that goes when nobody needs it any more", "session start -r python --name lab --idle-timeout 30m"],
   ]);
 
   const exec = subcommand("exec", "Runs a command in a session, shows what it prints, and ends with its exit code.")
     .argument("<NAME>", "name of the session")
-    .argument("<COMMAND...>", "command with its arguments, behind --; a single word is a text for the shell")
+    .argument("<COMMAND...>", "command and its arguments, after --; a single argument is run by the shell")
     .option("-i, --stdin", "pass standard input on")
     .option("--directory <path>", "where it runs (default: the directory of the session)")
     .option("--env <name=value>", "variable of this command; may be given several times", pairs)
-    .option("--timeout <duration>", "longest time (default: that of the session)", duration)
+    .option("--shell <program>", "shell that runs a command string (default: bash if the image has it, otherwise sh)")
+    .option("--background", "start the command beside the others, print its id, and do not wait for it")
+    .option("--timeout <duration>", "timeout, including the time in the queue (default: the session's)", duration)
     .passThroughOptions()
     .action(async (name: string, given: string[], _: unknown, self: Command) => {
       const command = commandIn(given, self);
       const flags = self.opts<ExecFlags>();
+      checkExecFlags(flags, command);
       const options = {
+        shell: flags.shell,
+        background: flags.background,
         directory: flags.directory,
         env: flags.env,
         timeoutMs: flags.timeout,
         input: flags.stdin === true,
       };
-      const run = (session: Session) => follow(session.spawn(command, options), env, flags.stdin === true);
+      const run = (session: Session) => {
+        const running = session.spawn(command, options);
+        return flags.background ? detach(running, env) : follow(running, env, flags.stdin === true);
+      };
       end(await inSession(name, flags, run));
     });
   withExamples(withClusterOptions(exec), env, "session exec", [
     ["A command", "session exec lab -- pip install pandas"],
-    ["A text for the shell", "session exec lab 'ls | wc -l'"],
+    ["A command string", "session exec lab 'ls | wc -l'"],
+    ["A server that keeps running", "session exec lab --background -- python3 -m http.server"],
     ["With standard input", "session exec -i lab -- tar xz < files.tar.gz"],
   ]);
 
@@ -106,7 +120,7 @@ export const addSession: AddCommand = (parent, env, end) => {
         putThrough(session.spawn(flags.command, { input: true, terminal: terminalSize(env) }), env);
       if (name !== undefined) return end(await inSession(name, flags, run));
       const inNew = async (talk: Talk) => {
-        const session = await openSession({ ...optionsOf(flags), signal: env.interrupted }, talk);
+        const session = await openSession(optionsOf(flags, env), talk);
         try {
           return await run(session);
         } finally {
@@ -115,7 +129,7 @@ export const addSession: AddCommand = (parent, env, end) => {
       };
       end(await inCluster(flags, env, inNew));
     });
-  withExamples(withClusterOptions(shell), env, "session shell", [
+  withExamples(withClusterOptions(withOpenTimeout(shell)), env, "session shell", [
     ["A prompt on a warm Pod", "session shell --runtime bash"],
     ["In a session that is there", "session shell lab"],
   ]);
@@ -192,7 +206,7 @@ export const addSession: AddCommand = (parent, env, end) => {
           const { spec, status } = await client.of(runs).get(ref);
           if (spec.mode?.session === undefined) {
             const advice = `\`${env.invokedAs} cancel ${ref.name}\` ends it.`;
-            throw new CliError(`Run ${ref.name} is no session`, { advice, exitCode: exitCodes.refused });
+            throw new CliError(`Run "${ref.name}" is not a session`, { advice, exitCode: exitCodes.refused });
           }
           if (!isTerminal(status?.phase)) await client.of(runs).patch(ref, { spec: { termination: { mode } } });
         }
@@ -204,8 +218,8 @@ export const addSession: AddCommand = (parent, env, end) => {
   async function inSession<T>(text: string, flags: ClusterFlags, work: (session: Session) => Promise<T>): Promise<T> {
     return inCluster(flags, env, async (talk) => {
       const name = bareName(runs, text);
-      await whenReady(name, talk, env.interrupted);
-      const session = await joinSession(createHandle(executedRun, name, talk), talk);
+      await whenReady(name, talk, env.interrupted, onNewReason(name, reportWaiting(env)));
+      const session = await joinSession(createHandle(executedRun, name, talk), talk, env.interrupted);
       try {
         return await work(session);
       } finally {
@@ -215,7 +229,8 @@ export const addSession: AddCommand = (parent, env, end) => {
   }
 };
 
-function optionsOf({ runtime, name, env, parallel, idleTimeout, timeout, isolated }: StartFlags): OpenSessionOptions {
+function optionsOf(flags: StartFlags, environment: Environment): OpenSessionOptions {
+  const { runtime, name, env, parallel, idleTimeout, timeout, isolated, openTimeout } = flags;
   const idleTimeoutSeconds = idleTimeout === undefined ? undefined : Math.max(1, Math.round(idleTimeout / 1000));
   return {
     runtime,
@@ -225,6 +240,9 @@ function optionsOf({ runtime, name, env, parallel, idleTimeout, timeout, isolate
     idleTimeoutSeconds,
     timeoutMs: timeout,
     isolation: isolated && "Pod",
+    signal: environment.interrupted,
+    openTimeoutMs: openTimeout ?? defaultOpenTimeoutMs,
+    onWaiting: reportWaiting(environment),
   };
 }
 

@@ -18,3 +18,20 @@ export function commandIn(given: readonly string[], exec: Command): string | rea
   if (first === undefined) throw new CliError("there is no command", { advice });
   return more.length === 0 ? first : [first, ...more];
 }
+
+/** @throws CliError for flags that contradict each other or the command */
+export function checkExecFlags(
+  flags: { readonly stdin?: true; readonly background?: true; readonly shell?: string },
+  command: string | readonly string[],
+): void {
+  if (flags.background && flags.stdin) {
+    throw new CliError("--stdin cannot be used with --background", {
+      advice: "Copy the input into the session with krt session cp, and redirect it in the command.",
+    });
+  }
+  if (flags.shell !== undefined && typeof command !== "string") {
+    throw new CliError("--shell applies only to a command string", {
+      advice: "Quote the whole command, so that it is a single argument.",
+    });
+  }
+}

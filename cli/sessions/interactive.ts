@@ -1,7 +1,7 @@
 import type { SessionCommand } from "#client/sessions/sandbox.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
-import type { ExitCode } from "../exit-codes.ts";
+import { type ExitCode, exitCodes } from "../exit-codes.ts";
 
 /** Size of the terminal in front of the person. */
 export const terminalSize = ({ out }: Pick<Environment, "out">) => ({ columns: out.columns(), rows: out.rows() });
@@ -42,7 +42,10 @@ export async function follow(command: SessionCommand, env: Environment, withInpu
   };
   if (withInput) feeding().catch(() => {}); // closed below
   try {
-    for await (const { stream, data } of command.output) (stream === "stdout" ? env.out : env.err).write(data);
+    for await (const { stream, data, afterGap } of command.output) {
+      if (afterGap) env.err.write("krt: some earlier output of this command is no longer available\n");
+      (stream === "stdout" ? env.out : env.err).write(data);
+    }
     const { exitCode, message } = await command.result;
     if (message !== undefined) env.err.write(`krt: ${message}\n`);
     return exitCode;
@@ -50,4 +53,11 @@ export async function follow(command: SessionCommand, env: Environment, withInpu
     env.interrupted.removeEventListener("abort", stop);
     input?.close();
   }
+}
+
+/** Prints the id of a background command once it runs. A command that cannot be started is reported like any other. */
+export async function detach(command: SessionCommand, env: Environment): Promise<ExitCode> {
+  if (!(await command.started)) return follow(command, env, false);
+  env.out.write(`${command.id}\n`);
+  return exitCodes.succeeded;
 }

@@ -1,6 +1,12 @@
-import type { OperationInfo, SessionFile, SessionOperation, SessionResult } from "#api/session-api.ts";
+import type {
+  CommandOperation,
+  OperationInfo,
+  SessionFile,
+  SessionOperation,
+  SessionResult,
+} from "#api/session-api.ts";
 import type { Random } from "#kube/ports.ts";
-import { OperationFailedError } from "./errors.ts";
+import { OperationFailedError, withOutput } from "./errors.ts";
 import type { SessionLine } from "./line.ts";
 import { bytesOf } from "./remote-input.ts";
 import type { OutputPiece, RemoteOperation } from "./remote-operation.ts";
@@ -27,17 +33,20 @@ export class ConnectedSession implements Sandbox {
     if (input !== undefined) this.#feed(operation, input);
     const running = this.#command(operation);
     const pieces: Record<OutputPiece["stream"], Buffer[]> = { stdout: [], stderr: [] };
+    const text = (stream: OutputPiece["stream"]) => Buffer.concat(pieces[stream]).toString("utf8");
+    const output = () => ({ stdout: text("stdout"), stderr: text("stderr") });
     let size = 0;
     for await (const { stream, data } of running.output) {
       size += data.byteLength;
       if (size > maxOutputBytes) {
-        running.cancel();
-        throw new RangeError(`the command prints more than ${maxOutputBytes} bytes; read it with spawn()`);
+        const error = new RangeError(`the command printed more than ${maxOutputBytes} bytes; read it with spawn()`);
+        operation.abandon(error);
+        throw Object.assign(error, output());
       }
       pieces[stream].push(data);
     }
-    const text = (stream: OutputPiece["stream"]) => Buffer.concat(pieces[stream]).toString("utf8");
-    return { ...(await running.result), stdout: text("stdout"), stderr: text("stderr") };
+    const result = await running.result.catch((error: unknown) => Promise.reject(withOutput(error, output())));
+    return { ...result, ...output() };
   }
 
   spawn(command: string | readonly string[], options: SpawnOptions = {}): SessionCommand {
@@ -45,15 +54,16 @@ export class ConnectedSession implements Sandbox {
   }
 
   #beginCommand(command: string | readonly string[], options: SpawnOptions): RemoteOperation {
-    const { directory, env, timeoutMs, signal, input, terminal, id } = options;
+    const { directory, env, timeoutMs, signal, input, terminal, background, shell, id } = options;
     signal?.throwIfAborted();
     const content = {
-      ...(typeof command === "string" ? { shell: command } : { argv: command }),
+      ...programOf(command, shell),
       ...(directory !== undefined && { directory }),
       ...(env !== undefined && { env }),
       ...(timeoutMs !== undefined && { timeoutMs }),
       ...(input && { input }),
       ...(terminal !== undefined && { terminal }),
+      ...(background && { background }),
     };
     return this.#begin({ command: content }, signal, id);
   }
@@ -161,6 +171,7 @@ export class ConnectedSession implements Sandbox {
     result.catch(() => {}); // told to those who ask
     return {
       id,
+      started: operation.started,
       output: operation.output(),
       result,
       write: (data) => input.write(bytesOf(data)),
@@ -169,4 +180,10 @@ export class ConnectedSession implements Sandbox {
       cancel: () => this.#line.cancel(id),
     };
   }
+}
+
+function programOf(command: string | readonly string[], shell: string | undefined): CommandOperation {
+  if (typeof command === "string") return shell === undefined ? { shell: command } : { argv: [shell, "-c", command] };
+  if (shell === undefined) return { argv: command };
+  throw new TypeError("the option shell applies only to a command string; remove it, or pass the command as a string");
 }

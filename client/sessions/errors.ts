@@ -1,11 +1,17 @@
 import type { SessionFailure } from "#api/session-api.ts";
 
+/** The output of a command up to the moment at which it failed. `exec` sets it on its errors; otherwise both strings are empty. */
+abstract class SessionError extends Error {
+  readonly stdout: string = "";
+  readonly stderr: string = "";
+}
+
 /**
- * An operation of a session did not end well.
+ * An operation of a session failed. The session is still open.
  *
- * What to do: decide by `reason`. `QueueFull` may be tried again; `Lost` may have taken effect.
+ * What to do: decide by `reason`. You can retry after `QueueFull`. After `Lost`, the operation may have taken effect.
  */
-export class OperationFailedError extends Error {
+export class OperationFailedError extends SessionError {
   override readonly name = "OperationFailedError";
   readonly reason: SessionFailure;
 
@@ -16,10 +22,33 @@ export class OperationFailedError extends Error {
 }
 
 /**
- * The session takes nothing any more.
+ * The session has ended, or never opened.
  *
- * What to do: open another one. Its Run tells why it ended.
+ * What to do: open another session. The status of its Run shows why it ended.
  */
-export class SessionEndedError extends Error {
-  override readonly name = "SessionEndedError";
+export class SessionEndedError extends SessionError {
+  override readonly name: string = "SessionEndedError";
+}
+
+/**
+ * The session was not ready within `openTimeoutMs`, and was cancelled.
+ *
+ * What to do: decide by `reason`. After `InsufficientCapacity`, close other sessions or add replicas to the Runtime.
+ */
+export class SessionOpenTimeoutError extends SessionEndedError {
+  override readonly name = "SessionOpenTimeoutError";
+  /** Why the session was waiting, if its Run reported a reason. */
+  readonly reason: string | undefined;
+
+  constructor(message: string, reason: string | undefined) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+/** Adds a command's output to the error that ended it. Errors from the caller, such as the reason of an abort, are left alone. */
+export function withOutput(error: unknown, output: { readonly stdout: string; readonly stderr: string }): unknown {
+  // Every operation of a session that ends fails with the same error object.
+  if (error instanceof SessionEndedError) return Object.assign(new SessionEndedError(error.message), output);
+  return error instanceof OperationFailedError ? Object.assign(error, output) : error;
 }

@@ -178,7 +178,7 @@ test("a command gets its options and gives its output by stream; a signal or its
   leaving.abort(new Error("enough"));
   expect(await after(100, result)).toBe("enough");
   expect(await after(100, sandbox().spawn(long, { id: "late", timeoutMs: 50 }).result)).toContain(
-    "longer than its timeout",
+    "exceeded its timeout",
   );
 });
 
@@ -199,7 +199,7 @@ test("files are written, moved, read in part and listed beyond one page", async 
 
 test("a signal ends a command also while the line is broken, and the session keeps nothing of it", async () => {
   const leaving = new AbortController();
-  const output = Array.from({ length: 40 }, () => ({ data: "x".repeat(50_000) }));
+  const output = Array.from({ length: 16 }, () => ({ data: "x".repeat(50_000) }));
   const { result } = sandbox().spawn(shell({ durationMs: 1e9, output }), { signal: leaving.signal });
   await stage.clock.elapse(10);
   cut();
@@ -237,4 +237,70 @@ test("the result of a command has a signal only when one ended it", async () => 
   const resultOf = (program: SimulatedProgram) => after(100, sandbox().spawn(shell(program)).result);
   expect(await resultOf({ durationMs: 1, signal: "SIGSEGV" })).toMatchObject({ exitCode: 139, signal: "SIGSEGV" });
   expect(await resultOf({ durationMs: 1 })).toStrictEqual({ exitCode: 0 });
+});
+
+test("the error of a command that times out or loses its session has the output so far", async () => {
+  const stuck = shell({ durationMs: 1e9, output: [{ data: "out" }, { stream: "stderr", data: "err" }] });
+  const timedOut = sandbox()
+    .exec(stuck, { id: "a", timeoutMs: 50 })
+    .catch((error: unknown) => error);
+  expect(await after(100, timedOut)).toMatchObject({ reason: "TimedOut", stdout: "out", stderr: "err" });
+  const ended = sandbox()
+    .exec(stuck, { id: "b" })
+    .catch((error: unknown) => error);
+  await stage.clock.elapse(10);
+  [refusal, over] = [status(409), "it has expired"];
+  cut();
+  expect(await after(1000, ended)).toMatchObject({ name: "SessionEndedError", stdout: "out", stderr: "err" });
+});
+
+test.each([
+  ["command", () => sandbox().exec("#".repeat(2_000_000))],
+  ["environment", () => sandbox().exec(["true"], { env: { A: "é".repeat(600_000) } })],
+  ["path", () => sandbox().readFile("a".repeat(2_000_000))],
+])("an oversized %s fails only its own operation", async (_, use) => {
+  await expect(use()).rejects.toMatchObject({ reason: "Invalid", message: expect.stringContaining("1048576") });
+  expect(await after(10, sandbox().exec(shell({ durationMs: 1 })))).toMatchObject({ exitCode: 0 });
+  expect(tries).toBe(1);
+});
+
+const chatty = shell({
+  durationMs: 100,
+  output: Array.from({ length: 100 }, (_, n) => ({ atMs: n, data: `${n}`.padEnd(10_000) })),
+});
+
+test("a background command whose output nobody reads keeps running, and its latest output is kept", async () => {
+  const command = sandbox().spawn(chatty, { background: true });
+  expect(await after(1000, command.result)).toEqual({ exitCode: 0 });
+  const pieces = await Array.fromAsync(command.output);
+  expect(pieces.map(({ afterGap }) => afterGap === true).lastIndexOf(true)).toBe(0);
+  expect(Buffer.concat(pieces.map(({ data }) => data)).toString()).toMatch(/ 90 .* 99 +$/);
+});
+
+test("a background command keeps running after its reader leaves", async () => {
+  const command = sandbox().spawn(chatty, { background: true });
+  const readFirst = async () => {
+    for await (const { data } of command.output) return data.toString().trim();
+    return undefined;
+  };
+  expect(await after(1, readFirst())).toBe("0");
+  expect(await after(1000, command.result)).toEqual({ exitCode: 0 });
+});
+
+test("a slow reader of a background command loses nothing", async () => {
+  const command = sandbox().spawn(chatty, { background: true });
+  const read = Array.fromAsync(command.output, ({ data }) => sleep(stage.clock, 20).then(() => data));
+  expect(
+    await after(
+      10_000,
+      read.then((pieces) => Buffer.concat(pieces).byteLength),
+    ),
+  ).toBe(1_000_000);
+});
+
+test("the shell option runs a command string in that shell, and is rejected for an argument list", async () => {
+  const script = shell({ durationMs: 1 });
+  await after(10, sandbox().exec(script, { shell: "zsh" }));
+  expect(stage.started).toMatchObject([{ args: ["zsh", "-c", script] }]);
+  await expect(sandbox().exec(["true"], { shell: "zsh" })).rejects.toThrow("only to a command string");
 });

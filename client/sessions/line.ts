@@ -2,6 +2,7 @@ import {
   type ClientMessage,
   decodeMessage,
   encodeMessage,
+  maxSessionMessageBytes,
   type OperationInfo,
   type ServerMessage,
   type SessionOperation,
@@ -10,7 +11,7 @@ import {
 import { backoff } from "#kube/backoff.ts";
 import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import { type MessageSocket, SocketClosedError, StatusError, TransportError } from "#kube/transport.ts";
-import { SessionEndedError } from "./errors.ts";
+import { OperationFailedError, SessionEndedError } from "./errors.ts";
 import { RemoteOperation } from "./remote-operation.ts";
 
 /** Pauses before the next attempt to connect, in milliseconds: doubled from the first to the longest. */
@@ -51,6 +52,14 @@ export class SessionLine {
     return this.#connected.promise;
   }
 
+  /** Like {@link connected}, but gives up for good when the signal is aborted first. */
+  async whenConnected(signal: AbortSignal | undefined): Promise<void> {
+    const abort = () => this.#end(signal?.reason);
+    if (signal?.aborted) abort();
+    signal?.addEventListener("abort", abort, { once: true });
+    await this.connected.finally(() => signal?.removeEventListener("abort", abort));
+  }
+
   /** Begins an operation; without content it goes on with one that is there. */
   begin(id: string, content: SessionOperation | undefined): RemoteOperation {
     const operation = new RemoteOperation(
@@ -61,8 +70,9 @@ export class SessionLine {
         if (this.#operations.get(id) === operation) this.#operations.delete(id);
       },
     );
-    if (this.#over !== undefined) {
-      operation.fail(this.#over);
+    const refusal = this.#over ?? (content && checkSize(id, content));
+    if (refusal !== undefined) {
+      operation.fail(refusal);
       return operation;
     }
     this.#operations.set(id, operation);
@@ -149,7 +159,9 @@ export class SessionLine {
     if (error instanceof SocketClosedError && error.code === sessionCloseCodes.ended) {
       return new SessionEndedError(error.reason);
     }
-    if (error instanceof SocketClosedError && error.code === sessionCloseCodes.malformed) return error;
+    // A new connection would send the same message again.
+    const rejections: readonly number[] = [sessionCloseCodes.malformed, sessionCloseCodes.tooLarge];
+    if (error instanceof SocketClosedError && rejections.includes(error.code)) return error;
     if (error instanceof StatusError) {
       if (error.code === 409) {
         // While the agent of the Pod restarts, the session is nowhere and not over.
@@ -168,4 +180,14 @@ export class SessionLine {
     for (const { reject } of [this.#connected, ...this.#lists.splice(0)]) reject(why);
     for (const operation of this.#operations.values()) operation.fail(why);
   }
+}
+
+/** The server answers a message that is too large by closing the connection, which would fail every other operation too. */
+function checkSize(id: string, operation: SessionOperation): OperationFailedError | undefined {
+  const size = encodeMessage({ type: "send", id, operation }).byteLength;
+  if (size <= maxSessionMessageBytes) return undefined;
+  return new OperationFailedError(
+    "Invalid",
+    `the operation has ${size} bytes, and the limit is ${maxSessionMessageBytes}; write large data to a file, or pass it as input`,
+  );
 }

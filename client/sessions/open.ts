@@ -6,9 +6,10 @@ import { createHandle } from "#client/cluster/handle.ts";
 import type { Place } from "#client/place.ts";
 import { executedRun } from "#client/runs/handle.ts";
 import { cancelRun, createRun } from "#client/runs/runs.ts";
+import { checkOpeningOptions, finishOpening, type NewSession, type OpeningOptions } from "./opening.ts";
 import { joinSession, type Session, whenReady } from "./session.ts";
 
-export interface OpenSessionOptions extends CreateOptions {
+export interface OpenSessionOptions extends CreateOptions, OpeningOptions {
   readonly runtime: string;
   /** Variables of all its commands. */
   readonly env?: Readonly<Record<string, string>> | undefined;
@@ -49,14 +50,15 @@ export function sessionRun(options: OpenSessionOptions): Unnamed<Run> {
 
 /** Creates a session, waits until it is Ready and connects. Where that fails, nothing is left of it. */
 export async function openSession(options: OpenSessionOptions, place: Place): Promise<Session> {
-  const { signal } = options;
-  signal?.throwIfAborted();
-  const { metadata } = await createRun(sessionRun(options), place);
-  try {
-    await whenReady(metadata.name, place, signal);
-    return await joinSession(createHandle(executedRun, metadata.name, place), place);
-  } catch (error) {
-    await cancelRun(metadata.name, "it was never used", place).catch(() => {}); // the first error is the one to tell
-    throw error;
-  }
+  checkOpeningOptions(options);
+  const { name } = (await createRun(sessionRun(options), place)).metadata;
+  const created: NewSession<Session> = {
+    name,
+    async connect(signal, onStatus) {
+      await whenReady(name, place, signal, onStatus);
+      return joinSession(createHandle(executedRun, name, place), place, signal);
+    },
+    cancel: (message) => cancelRun(name, message, place),
+  };
+  return finishOpening(created, options, place.clock);
 }

@@ -1,10 +1,13 @@
 import type { ClientMessage, ServerMessage, SessionOperation, SessionResult } from "#api/session-api.ts";
+import { unreadOutputToDiscard } from "#api/session-output.ts";
 import { OperationFailedError } from "./errors.ts";
 import { RemoteInput } from "./remote-input.ts";
 
 export interface OutputPiece {
   readonly stream: "stdout" | "stderr";
   readonly data: Buffer;
+  /** Output before this piece is missing: another client read it, or it came from a background command that nobody read. */
+  readonly afterGap?: true;
 }
 
 /** The server keeps output until it is acknowledged, and holds up the program: told after so many bytes or pieces. */
@@ -21,12 +24,16 @@ export class RemoteOperation {
   readonly input: RemoteInput;
   /** How it ended. @throws OperationFailedError, or what ended the session */
   readonly result: Promise<SessionResult>;
+  /** True once the command is running, and false if it ended without having started. */
+  readonly started: Promise<boolean>;
+  readonly #started = Promise.withResolvers<boolean>();
   readonly #onOver: () => void;
   readonly #send: Send;
   readonly #end = Promise.withResolvers<SessionResult>();
   readonly #pieces: (OutputPiece & { readonly seq: number })[] = [];
   #changed = Promise.withResolvers<void>();
   #received = 0;
+  #isRead = false;
   #isOver = false;
   #isCancelled = false;
   #isAbandoned = false;
@@ -40,7 +47,9 @@ export class RemoteOperation {
     this.#send = send;
     this.input = new RemoteInput(id, content === undefined, send);
     this.result = this.#end.promise;
-    this.result.catch(() => {}); // told to those who ask
+    this.started = this.#started.promise;
+    const ended = () => this.#started.resolve(false);
+    this.result.then(ended, ended);
   }
 
   get isOver(): boolean {
@@ -98,11 +107,14 @@ export class RemoteOperation {
         return;
     }
     if (message.seq <= this.#received) return;
+    const afterGap = message.seq > this.#received + 1;
+    if (this.#received === 0 && message.type !== "completed") this.#noteStart();
     this.#received = message.seq;
-    if (message.type === "started") this.input.open();
-    else if (message.type === "output" && this.#isAbandoned) this.#acknowledge(message.seq);
+    if (message.type === "started") return;
+    if (message.type === "output" && this.#isAbandoned) this.#acknowledge(message.seq);
     else if (message.type === "output") {
-      this.#pieces.push({ stream: message.stream, data, seq: message.seq });
+      this.#pieces.push({ stream: message.stream, data, seq: message.seq, ...(afterGap && { afterGap }) });
+      if (this.content?.command?.background && !this.#isRead) this.#discardUnread();
       this.#wake();
     } else {
       this.#over();
@@ -119,6 +131,17 @@ export class RemoteOperation {
 
   /** What it prints, in order, until it is over. To be read once; who reads slowly slows it down. */
   async *output(): AsyncGenerator<OutputPiece> {
+    this.#isRead = true;
+    try {
+      yield* this.#read();
+    } finally {
+      // A reader that waits for one line, such as "listening", and then leaves must not block a background command.
+      this.#isRead = false;
+      if (this.content?.command?.background) this.#discardUnread();
+    }
+  }
+
+  async *#read(): AsyncGenerator<OutputPiece> {
     for (;;) {
       const piece = this.#pieces.shift();
       if (piece !== undefined) {
@@ -127,6 +150,21 @@ export class RemoteOperation {
       } else if (this.#isOver || this.#isAbandoned) return;
       else await this.#changed.promise;
     }
+  }
+
+  /** The event `started` may have been discarded, so any first event shows that the command runs. */
+  #noteStart(): void {
+    this.#started.resolve(true);
+    if (this.content?.command !== undefined) this.input.open();
+  }
+
+  #discardUnread(): void {
+    const last = this.#pieces.splice(0, unreadOutputToDiscard(this.#pieces)).at(-1);
+    const [next] = this.#pieces;
+    if (next === undefined) return;
+    if (last !== undefined) this.#pieces[0] = { ...next, afterGap: true };
+    // Pieces that were read but not yet acknowledged count against the server's limit too.
+    if (last !== undefined || this.#unacknowledged.pieces > 0) this.#acknowledge(next.seq - 1);
   }
 
   #note(seq: number, bytes: number): void {

@@ -11,7 +11,9 @@ export interface CommandOptions {
   readonly env?: Readonly<Record<string, string>> | undefined;
   /** Standard input; default none. */
   readonly input?: Content | undefined;
-  /** Longest time in milliseconds; default that of the session. */
+  /** The shell that runs a command string, such as `sh` or `/bin/zsh`. Default: bash if the image has it, and `sh` otherwise. */
+  readonly shell?: string | undefined;
+  /** Timeout in milliseconds, including the time in the queue. Default: the session's `operationTimeout`. */
   readonly timeoutMs?: number | undefined;
   /** Ends the command when it is aborted. */
   readonly signal?: AbortSignal | undefined;
@@ -24,6 +26,11 @@ export interface SpawnOptions extends Omit<CommandOptions, "input"> {
   readonly input?: boolean | undefined;
   /** Runs it on a terminal of that size. */
   readonly terminal?: TerminalSize | undefined;
+  /**
+   * For servers and other long-running commands: it starts at once, does not block other commands, and has no default timeout. You
+   * need not read its output. It ends with the session.
+   */
+  readonly background?: boolean | undefined;
 }
 
 /** How a command ended: also when it failed. */
@@ -38,6 +45,8 @@ export interface CommandResult {
 /** A command that runs. */
 export interface SessionCommand {
   readonly id: string;
+  /** Resolves to true once the command is running, or to false if it never started; `result` then has the reason. */
+  readonly started: Promise<boolean>;
   /** What it prints while it prints it. To be read once, and to the end: who reads slowly slows it down. */
   readonly output: AsyncIterable<OutputPiece>;
   /** @throws OperationFailedError when it did not come to an end of its own, SessionEndedError */
@@ -56,8 +65,9 @@ export interface Sandbox extends AsyncDisposable {
   /**
    * Runs a command to its end.
    *
-   * @param command arguments, or a text for the shell
-   * @throws OperationFailedError when it was cancelled, timed out or found no place; another exit code than 0 is no error
+   * @param command an argument list, or a string for the shell
+   * @throws OperationFailedError when it was cancelled, timed out or did not fit in the queue. The error has the output so far in
+   * `stdout` and `stderr`. A non-zero exit code is not an error.
    */
   exec(
     command: string | readonly string[],

@@ -10,6 +10,7 @@ import { watchObject } from "#kube/watch-object.ts";
 import { ConnectedSession } from "./connected.ts";
 import { SessionEndedError } from "./errors.ts";
 import { SessionLine } from "./line.ts";
+import type { SessionStatus } from "./opening.ts";
 import type { Sandbox } from "./sandbox.ts";
 
 /** A session that is reached through the API server. */
@@ -19,15 +20,20 @@ export interface Session extends Sandbox {
 }
 
 /** Waits until a session takes connections. @throws SessionEndedError when it never will */
-export async function whenReady(name: string, place: Place, signal?: AbortSignal): Promise<Run> {
+export async function whenReady(
+  name: string,
+  place: Place,
+  signal?: AbortSignal,
+  onStatus?: (status: SessionStatus) => void,
+): Promise<Run> {
   const until = ({ spec, status }: Run) => {
-    if (spec.mode?.session === undefined) throw new SessionEndedError(`Run ${name} is no session`);
+    if (spec.mode?.session === undefined) throw new SessionEndedError(`Run "${name}" is not a session`);
     return status?.phase === "Ready" || isTerminal(status?.phase);
   };
   const run = await watchObject(
     runs,
     { name, namespace: place.namespace },
-    { until, ...(signal && { signal }) },
+    { until, onChange: ({ status }) => onStatus?.(status ?? {}), ...(signal && { signal }) },
     place,
   );
   if (run === undefined) throw signal?.reason;
@@ -41,7 +47,7 @@ function whyEnded({ metadata, status }: Run): string {
 }
 
 /** Connects to a session that is Ready. @throws StatusError for a refusal, SessionEndedError */
-export async function joinSession(run: Handle<Run>, place: Place): Promise<Session> {
+export async function joinSession(run: Handle<Run>, place: Place, signal?: AbortSignal): Promise<Session> {
   const { clock, random } = place;
   const line = new SessionLine({
     clock,
@@ -60,7 +66,7 @@ export async function joinSession(run: Handle<Run>, place: Place): Promise<Sessi
       return now.status?.phase === "Ready" || now.status?.phase === "Finalizing" ? undefined : whyEnded(now);
     },
   });
-  await line.connected.catch((error: unknown) => {
+  await line.whenConnected(signal).catch((error: unknown) => {
     // Of a group that nobody serves the API server says no more than that it was not found.
     if (!isNotFound(error) || error.status.details?.name !== undefined) throw error;
     throw new SessionEndedError(

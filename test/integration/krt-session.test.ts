@@ -132,11 +132,46 @@ test("Ctrl-C while a session waits for its Pod leaves none behind, and a task is
     metadata: { name: "task", namespace },
     spec: { runtime: "empty", source: { inline: "true" } },
   });
-  expect(await krt(["close", "--now", "task"])).toMatchObject({ code: 5, err: expect.stringContaining("no session") });
+  expect(await krt(["close", "--now", "task"])).toMatchObject({
+    code: 5,
+    err: expect.stringContaining("not a session"),
+  });
   const keys = new AbortController();
   const started = krt(["start", "--name", "waits", "-r", "empty"], { interrupted: keys.signal });
   await cluster.until(runs, "waits", () => true);
   keys.abort();
   expect((await started).code).toBe(130);
   expect((await cluster.finished("waits")).status?.phase).toBe("Cancelled");
+});
+
+test("a session on a full Runtime reports why it waits, and is cancelled at its deadline", async () => {
+  const { artifactStore: _, ...spec } = bashRuntime().spec;
+  await cluster.create(runtimes, {
+    metadata: { name: "single", namespace },
+    spec: { ...spec, replicas: 1, capacity: { resources: { runs: 1 } } },
+  });
+  await cluster.ready("single", 1);
+  expect((await krt(["start", "--name", "holder", "-r", "single"])).code).toBe(0);
+  const err = new Capture();
+  const waiting = krt(["start", "--name", "second", "-r", "single"], { err });
+  await expect.poll(() => err.text).toContain("session second is waiting (InsufficientCapacity)");
+
+  const late = await krt(["start", "--name", "third", "-r", "single", "--open-timeout", "1ms"]);
+  expect(late).toMatchObject({ code: 3, err: expect.stringContaining("--open-timeout") });
+  expect((await cluster.finished("third")).status?.phase).toBe("Cancelled");
+  await krt(["close", "holder"]);
+  expect((await waiting).code).toBe(0);
+});
+
+test("a background command returns its id at once and blocks neither other commands nor the close", async () => {
+  await krt(["start", "--name", "server"]);
+  const started = await krt(["exec", "server", "--background", "--", "sleep", "600"]);
+  expect((await krt(["list", "server"])).out).toMatch(new RegExp(`${started.out.trim()} +Running`));
+  expect(await krt(["exec", "server", "--shell", "sh", "--", "echo $0"])).toMatchObject({ code: 0, out: "sh\n" });
+  expect(await krt(["exec", "server", "--background", "--", "nosuch", "program"])).toMatchObject({
+    code: 127,
+    err: expect.stringContaining("nosuch was not found"),
+  });
+  await krt(["close", "server"]);
+  expect((await cluster.finished("server")).status?.phase).toBe("Succeeded");
 });

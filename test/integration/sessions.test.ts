@@ -253,3 +253,14 @@ test("a session with a client is cancelled also for a long reason", async () => 
   await expect(result).rejects.toThrow("überflüssig");
   expect((await cluster.finished(session.run.name)).status?.phase).toBe("Cancelled");
 });
+
+test("aborting the signal of an open session cancels it, unless it was closed first", async () => {
+  const stop = new AbortController();
+  const [aborted, closed] = [await open({ signal: stop.signal }), await open({ signal: stop.signal })];
+  await closed.close();
+  stop.abort();
+  expect((await aborted.run.wait()).status.phase).toBe("Cancelled");
+  expect((await closed.run.wait()).status.phase).toBe("Succeeded");
+  await expect(aborted.exec("true")).rejects.toMatchObject({ name: "SessionEndedError" });
+  await aborted.close();
+});

@@ -25,6 +25,7 @@ const operations: Readonly<Record<string, Readonly<Record<string, Test>>>> = {
     "?env": isVariables,
     "?input": isFlag,
     "?terminal": isTerminal,
+    "?background": isFlag,
     "?timeoutMs": isTimeout,
   },
   readFile: { path: isPath, "?offset": isCount, "?length": isCount },

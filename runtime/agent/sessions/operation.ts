@@ -1,4 +1,5 @@
 import type { OperationInfo, SessionFailure, SessionResult } from "#api/session-api.ts";
+import { unreadOutputToDiscard } from "#api/session-output.ts";
 
 /** What happened in an operation. Numbered from 1 without gaps. */
 export type OperationEvent = { readonly seq: number } & (
@@ -15,24 +16,42 @@ export class Operation {
   readonly digest: string;
   readonly text: string;
   readonly terminal: boolean;
+  readonly background: boolean;
   /** A program, whose input goes to the executor; otherwise files. */
   readonly isCommand: boolean;
   state: OperationInfo["state"] = "Waiting";
   readonly #events: OperationEvent[] = [];
+  readonly #stop = new AbortController();
   #acknowledged = 0;
+  #readers = 0;
   #changed = Promise.withResolvers<void>();
   readonly #onAcknowledged: (operation: Operation) => void;
 
   constructor(
-    about: Pick<Operation, "id" | "digest" | "text" | "terminal" | "isCommand">,
+    about: Pick<Operation, "id" | "digest" | "text" | "terminal" | "background" | "isCommand">,
     onAcknowledged: (operation: Operation) => void,
   ) {
     this.id = about.id;
     this.digest = about.digest;
     this.text = about.text;
     this.terminal = about.terminal;
+    this.background = about.background;
     this.isCommand = about.isCommand;
     this.#onAcknowledged = onAcknowledged;
+  }
+
+  /** Terminals and background commands run beside the queue. */
+  get needsTurn(): boolean {
+    return !this.terminal && !this.background;
+  }
+
+  /** Aborted by {@link stop}, with the cause as its reason. */
+  get stopped(): AbortSignal {
+    return this.#stop.signal;
+  }
+
+  stop(cause: "cancelled" | "timed-out"): void {
+    this.#stop.abort(cause);
   }
 
   /** The latest event that the client has. */
@@ -49,6 +68,7 @@ export class Operation {
     if (event.seq <= this.#acknowledged) return;
     this.#events.push(event);
     if (event.type === "completed" || event.type === "failed") this.state = "Done";
+    this.#discardUnread();
     this.#wake();
   }
 
@@ -73,6 +93,7 @@ export class Operation {
   async *after(seq: number, signal: AbortSignal): AsyncGenerator<OperationEvent> {
     const wake = () => this.#wake();
     signal.addEventListener("abort", wake, { once: true });
+    this.#readers++;
     try {
       for (let last = seq; !signal.aborted; ) {
         const next = this.#events.find((event) => event.seq > last);
@@ -85,7 +106,16 @@ export class Operation {
       }
     } finally {
       signal.removeEventListener("abort", wake);
+      this.#readers--;
+      this.#discardUnread();
     }
+  }
+
+  /** A background command must keep running when no client reads its output. */
+  #discardUnread(): void {
+    if (!this.background || this.#readers > 0) return;
+    const last = this.#events[unreadOutputToDiscard(this.#events) - 1];
+    if (last !== undefined) this.acknowledge(last.seq);
   }
 
   #wake(): void {

@@ -155,3 +155,64 @@ test.each([{ runUid: "other" }, { attempt: 2 }])("a session does not take over t
   await stage.executor.execute({ ...own, ...other, operation: `foreign-${own.operation}` });
   expect(await stage.connect(await stage.open()).say({ type: "list" })).toMatchObject({ operations: [{ id: "a" }] });
 });
+
+const background = { background: true };
+
+test("a background command needs no turn, takes none, and has only an explicit timeout", async () => {
+  await client.send("server", commandOf(endless, background));
+  for (const id of ["running", "queued"]) await client.send(id, commandOf(endless, { timeoutMs: 1e8 }));
+  await client.send("limited", commandOf(endless, { ...background, timeoutMs: 1000 }));
+  await stage.clock.elapse(1e6);
+  expect(["server", "running", "queued", "limited"].map((id) => client.of(id).at(-1))).toMatchObject([
+    { type: "started" },
+    { type: "started" },
+    { type: "accepted" },
+    { reason: "TimedOut" },
+  ]);
+});
+
+test("a background command prevents idling only while a client is connected, and never delays a drain", async () => {
+  await client.send("server", commandOf(endless, background));
+  expect(session.busy).toBe(1);
+  await client.leave();
+  expect(session.busy).toBe(0);
+  stage.connect(session);
+  session.refuse();
+  expect(session.busy).toBe(0);
+});
+
+test("a background command is not paused while no client is attached, also after a restart of the agent", async () => {
+  const output = Array.from({ length: 100 }, (_, n) => ({ atMs: n + 1, data: `${n}`.padEnd(10_000) }));
+  await client.send("server", commandOf({ durationMs: 1e9, output }, background));
+  session.close("the agent ends");
+  const next = stage.connect(await stage.open());
+  await stage.clock.elapse(1000);
+  expect(await next.send("a", commandOf(endless))).toMatchObject({ type: "started" });
+  await next.say({ type: "attach", id: "server" });
+  const kept = next.of("server").map(({ text }) => text);
+  expect(kept.join("")).toMatch(/ 90 .* 99 +$/);
+  expect(kept.join("").length).toBeLessThan(200_000);
+});
+
+test("an explicit timeout includes the time in the queue, and the default timeout does not", async () => {
+  await client.send("first", commandOf({ durationMs: 50_000 }));
+  await client.send("never", commandOf(endless, { timeoutMs: 2000 }));
+  await stage.clock.elapse(2000);
+  expect(client.of("never").at(-1)).toMatchObject({ reason: "TimedOut", message: expect.stringContaining("queued") });
+  await client.send("late", commandOf(endless, { timeoutMs: 49_000 }));
+  await stage.clock.elapse(48_000);
+  await client.send("default", commandOf({ durationMs: 59_500 }));
+  await stage.clock.elapse(1000);
+  expect(client.of("late").slice(1)).toMatchObject([{ type: "started" }, { reason: "TimedOut" }]);
+  await stage.clock.elapse(59_500);
+  expect(client.of("default").at(-1)).toMatchObject({ type: "completed" });
+  expect(stage.started).toHaveLength(3);
+});
+
+test("a queued command does not start after its session has closed", async () => {
+  await client.send("first", commandOf({ durationMs: 10 }));
+  await client.send("queued", commandOf(endless));
+  session.close("over");
+  await stage.clock.elapse(100);
+  expect(stage.started).toHaveLength(1);
+});

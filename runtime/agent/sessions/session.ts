@@ -1,9 +1,7 @@
 import { hash } from "node:crypto";
-import { constants } from "node:os";
 import type { ApiStatus } from "#api/meta.ts";
 import {
   type ClientMessage,
-  type CommandOperation,
   decodeMessage,
   encodeMessage,
   type ServerMessage,
@@ -12,54 +10,32 @@ import {
   sessionCloseCodes,
 } from "#api/session-api.ts";
 import type { Files } from "#files/port.ts";
-import { type Clock, type Logger, sleep } from "#kube/ports.ts";
+import type { Logger } from "#kube/ports.ts";
 import { failure, type MessageSocket } from "#kube/transport.ts";
 import type { Service } from "#runtime/agent/service.ts";
-import {
-  AttemptOverError,
-  type ExecuteRequest,
-  type ExecutionExit,
-  type ExecutionId,
-  ExecutionNotFoundError,
-  type ExecutorClient,
-  ExecutorUnavailableError,
-  InvalidExecuteRequestError,
-} from "#runtime/executor-client.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { checkMessage, checkOperation } from "./check-message.ts";
+import { type CommandDeps, Commands } from "./commands.ts";
 import { FileOperations } from "./file-operations.ts";
 import { maskMessage } from "./mask-message.ts";
-import { Operation, type OperationEvent } from "./operation.ts";
-import { Turns } from "./turns.ts";
+import { Operation } from "./operation.ts";
 
-export interface SessionDeps {
-  readonly clock: Clock;
+export interface SessionDeps extends CommandDeps {
   readonly logger: Logger;
-  readonly executor: ExecutorClient;
   readonly files: Files;
   /** Hides the values of Secrets in error messages. */
   readonly mask: TextMask;
-  /** What every command is started with; its working directory is the one of the session. */
-  readonly base: ExecuteRequest;
-  readonly parallelism: number;
-  readonly queueSize: number;
-  /** Longest time of a command in milliseconds. `forTerminals` is absent where those have none. */
-  readonly timeoutMs: number;
-  readonly terminalTimeoutMs: number | undefined;
   /** Called whenever `busy` or `connected` changes. */
   readonly changed: () => void;
 }
 
-/** Operations that are over and whose clients have not taken the end; the oldest give way. */
-const maxUntaken = 64;
-/** Operations of all kinds at a time: each takes memory of the agent, which other Runs need as well. */
-const maxAtWork = 256;
-/** Ends the name of a terminal at the executor, which is all that the next agent learns of it. */
-const terminalMark = "+tty";
-const killGraceMs = 2000;
-const retryMs = 50;
-/** An executor that is silent for this long has lost what it did. */
-const patienceMs = 60_000;
+/** Finished operations whose result no client has acknowledged. Beyond this number, the oldest is discarded. */
+const maxUnacknowledged = 64;
+/** Unfinished operations of all kinds. Each takes memory of the agent, which other Runs need as well. */
+const maxUnfinished = 256;
+/** Suffixes of a command's name at the executor. After a restart, the name is all that the agent knows about a command. */
+const terminalSuffix = "+tty";
+const backgroundSuffix = "+bg";
 
 /**
  * A session: commands by the executor, files by the agent. The executor keeps the output of commands until the client has it, and
@@ -67,22 +43,27 @@ const patienceMs = 60_000;
  */
 export class Session implements Service {
   readonly #deps: SessionDeps;
-  readonly #turns: Turns;
+  readonly #commands: Commands;
   readonly #files: FileOperations;
   readonly #operations = new Map<string, Operation>();
-  readonly #cancelled = new Map<string, AbortController>();
   readonly #clients = new Set<MessageSocket>();
   readonly #life = new AbortController();
   #isRefusing = false;
 
   constructor(deps: SessionDeps) {
     this.#deps = deps;
-    this.#turns = new Turns(deps.parallelism, deps.queueSize);
+    this.#commands = new Commands(deps, this.#life.signal);
     this.#files = new FileOperations(deps.files, deps.base.workingDir, this.#life.signal);
   }
 
+  /** Background commands may never end, so they do not delay a drain, and they prevent idling only while a client is connected. */
   get busy(): number {
-    return [...this.#operations.values()].filter(({ state }) => state !== "Done").length;
+    const countsBackground = !this.#isRefusing && this.connected > 0;
+    return this.#unfinished.filter(({ background }) => countsBackground || !background).length;
+  }
+
+  get #unfinished(): Operation[] {
+    return [...this.#operations.values()].filter(({ state }) => state !== "Done");
   }
 
   get connected(): number {
@@ -90,21 +71,10 @@ export class Session implements Service {
   }
 
   async open(): Promise<void> {
-    const { runUid, attempt } = this.#deps.base;
-    for (const { operation, ...id } of await this.#deps.executor.list()) {
-      if (operation === undefined || id.runUid !== runUid || id.attempt !== attempt) continue;
-      const cut = operation.lastIndexOf(".");
-      const about = {
-        id: operation.slice(0, cut),
-        digest: operation.slice(cut + 1),
-        text: "",
-        terminal: operation.endsWith(terminalMark),
-        isCommand: true,
-      };
-      const found = this.#keep(about);
-      found.state = "Running";
-      const turn = found.terminal ? Promise.resolve() : this.#turns.take(this.#life.signal);
-      void turn.then(() => this.#follow(found, this.#deps.terminalTimeoutMs));
+    for (const { id, digest } of await this.#commands.findExisting()) {
+      const kind = { terminal: digest.endsWith(terminalSuffix), background: digest.includes(backgroundSuffix) };
+      const operation = this.#keep({ id, digest, text: "", isCommand: true, ...kind });
+      void this.#commands.resume(operation).then(this.#deps.changed);
     }
   }
 
@@ -159,10 +129,11 @@ export class Session implements Service {
     const say = (answer: ServerMessage, bytes?: Uint8Array) =>
       socket.send(encodeMessage(maskMessage(answer, this.#deps.mask), bytes));
     if (message.type === "list") {
-      const operations = [...this.#operations.values()].map(({ id, state, terminal, text }) => ({
+      const operations = [...this.#operations.values()].map(({ id, state, terminal, background, text }) => ({
         id,
         state,
         terminal,
+        ...(background && { background }),
         text,
       }));
       return say({ type: "operations", operations });
@@ -192,7 +163,7 @@ export class Session implements Service {
         known?.acknowledge(message.seq);
         return;
       case "cancel":
-        this.#cancelled.get(id)?.abort();
+        known?.stop("cancelled");
         return;
       case "input":
       case "resize":
@@ -220,24 +191,24 @@ export class Session implements Service {
   }
 
   async #input(
-    { id, digest, isCommand }: Operation,
+    operation: Operation,
     message: Extract<ClientMessage, { type: "input" | "resize" }>,
     data: Buffer,
     say: (message: ServerMessage) => Promise<void>,
   ): Promise<void> {
+    const { id } = operation;
     const upload = this.#files.upload(id);
     if (upload !== undefined) {
       if (message.type !== "input") return;
       await say({ type: "taken", id, offset: await upload.take(message.offset, data, message.end ?? false) });
       return;
     }
-    if (!isCommand) return; // it is over, or takes none
-    const target = { ...this.#id(id, digest), data };
-    const request =
+    if (!operation.isCommand) return; // it is over, or takes none
+    const input =
       message.type === "input"
-        ? { ...target, offset: message.offset, end: message.end ?? false }
-        : { ...target, offset: 0, terminal: { columns: message.columns, rows: message.rows } };
-    const offset = await this.#asked(() => this.#deps.executor.input(request), true);
+        ? { data, offset: message.offset, end: message.end ?? false }
+        : { data, offset: 0, terminal: { columns: message.columns, rows: message.rows } };
+    const offset = await this.#commands.input(operation, input);
     if (message.type === "input") await say({ type: "taken", id, offset });
   }
 
@@ -245,7 +216,9 @@ export class Session implements Service {
   #begin(id: string, asked: SessionOperation): Operation | { reason: SessionFailure; message: string } {
     const { command } = asked;
     const terminal = command?.terminal !== undefined;
-    const digest = hash("sha256", JSON.stringify(asked), "base64url").slice(0, 12) + (terminal ? terminalMark : "");
+    const background = command?.background === true;
+    const suffix = (background ? backgroundSuffix : "") + (terminal ? terminalSuffix : "");
+    const digest = hash("sha256", JSON.stringify(asked), "base64url").slice(0, 12) + suffix;
     const known = this.#operations.get(id);
     if (known !== undefined) {
       if (known.digest === digest) return known;
@@ -254,19 +227,18 @@ export class Session implements Service {
     const problem = checkOperation(asked);
     if (problem !== undefined) return { reason: "Invalid", message: problem };
     if (this.#isRefusing) return { reason: "Finalizing", message: "the session ends and takes nothing new" };
-    if (this.busy >= maxAtWork) {
-      return {
-        reason: "QueueFull",
-        message: `${maxAtWork} operations are at work already; try again when one is done`,
-      };
-    }
-    if (command !== undefined && !terminal && this.#turns.isFull) {
-      const message = `${this.#deps.queueSize} commands wait already; try again when one is done`;
+    if (this.#unfinished.length >= maxUnfinished) {
+      const message = `the session already has ${maxUnfinished} unfinished operations; try again when one has finished`;
       return { reason: "QueueFull", message };
     }
-    const text = command?.shell ?? command?.argv?.join(" ") ?? Object.keys(asked)[0] ?? "";
-    const operation = this.#keep({ id, digest, text: text.slice(0, 200), terminal, isCommand: command !== undefined });
-    void (command === undefined ? this.#doFiles(operation, asked) : this.#run(operation, command));
+    if (command !== undefined && !terminal && !background && this.#commands.isQueueFull) {
+      const message = `${this.#deps.queueSize} commands are already queued; try again when one has finished`;
+      return { reason: "QueueFull", message };
+    }
+    const text = (command?.shell ?? command?.argv?.join(" ") ?? Object.keys(asked)[0] ?? "").slice(0, 200);
+    const operation = this.#keep({ id, digest, text, terminal, background, isCommand: command !== undefined });
+    const work = command === undefined ? this.#doFiles(operation, asked) : this.#commands.run(operation, command);
+    void work.then(this.#deps.changed);
     this.#deps.changed();
     return operation;
   }
@@ -274,164 +246,21 @@ export class Session implements Service {
   #keep(about: ConstructorParameters<typeof Operation>[0]): Operation {
     const operation = new Operation(about, (one) => {
       if (one.isTaken) this.#forget(one);
-      else if (one.isCommand && one.state === "Running") {
-        const tell = () => this.#deps.executor.acknowledge(this.#id(one.id, one.digest), one.acknowledged);
-        this.#asked(tell).catch(() => {}); // its watch notices an executor that is gone
-      }
+      else if (one.isCommand && one.state === "Running") this.#commands.acknowledge(one);
     });
     this.#operations.set(about.id, operation);
-    const untaken = [...this.#operations.values()].filter(({ state }) => state === "Done");
-    if (untaken.length > maxUntaken && untaken[0] !== undefined) this.#forget(untaken[0]);
+    const finished = [...this.#operations.values()].filter(({ state }) => state === "Done");
+    if (finished.length > maxUnacknowledged && finished[0] !== undefined) this.#forget(finished[0]);
     return operation;
   }
 
-  #forget({ id, digest }: Operation): void {
-    this.#operations.delete(id);
-    this.#deps.executor.forget(this.#id(id, digest)).catch(() => {}); // the end of the session forgets all
+  #forget(operation: Operation): void {
+    this.#operations.delete(operation.id);
+    this.#commands.forget(operation);
   }
 
-  async #doFiles(operation: Operation, asked: SessionOperation): Promise<void> {
+  #doFiles(operation: Operation, asked: SessionOperation): Promise<void> {
     operation.state = "Running";
-    const stop = this.#stopper(operation.id);
-    await this.#files.perform(operation, asked, stop);
-    this.#cancelled.delete(operation.id);
-    this.#deps.changed();
-  }
-
-  async #run(operation: Operation, command: CommandOperation): Promise<void> {
-    const stop = this.#stopper(operation.id);
-    if (!operation.terminal && !(await this.#turns.take(stop))) {
-      this.#end(operation, {
-        type: "failed",
-        seq: 1,
-        reason: "Cancelled",
-        message: "it was cancelled before its turn",
-      });
-      return;
-    }
-    try {
-      operation.state = "Running";
-      const { base } = this.#deps;
-      const { directory, terminal, input } = command;
-      const request: ExecuteRequest = {
-        ...base,
-        ...this.#id(operation.id, operation.digest),
-        workingDir: directory === undefined || directory === "." ? base.workingDir : `${base.workingDir}/${directory}`,
-        args: command.argv ?? ["sh", "-c", command.shell ?? ""],
-        env: { ...base.env, ...(terminal && { TERM: "xterm-256color" }), ...command.env },
-        ...(input && { input }),
-        ...(terminal && { terminal }),
-      };
-      await this.#asked(() => this.#deps.executor.execute(request));
-    } catch (error) {
-      this.#end(operation, { type: "failed", seq: 1, ...startFailureOf(error) });
-      if (!operation.terminal) this.#turns.give();
-      return;
-    }
-    const { timeoutMs, terminalTimeoutMs } = this.#deps;
-    const limit = operation.terminal ? terminalTimeoutMs : timeoutMs;
-    await this.#follow(operation, command.timeoutMs ?? limit);
-  }
-
-  /** Takes the events of a command that runs until it has ended. */
-  async #follow(operation: Operation, limitMs: number | undefined): Promise<void> {
-    const { executor, clock } = this.#deps;
-    const id = this.#id(operation.id, operation.digest);
-    const stop = this.#stopper(operation.id);
-    const kill = (cause: "cancelled" | "timed-out") => executor.cancel(id, killGraceMs, cause).catch(() => {}); // asked again at the end
-    stop.addEventListener("abort", () => void kill("cancelled"), { once: true });
-    if (stop.aborted) void kill("cancelled");
-    const forgetTimer = limitMs === undefined ? () => {} : clock.after(limitMs, () => void kill("timed-out"));
-    let seen = operation.acknowledged;
-    try {
-      await this.#asked(() =>
-        executor.watch(
-          id,
-          operation.acknowledged + 1,
-          (event) => {
-            if (event.seq <= seen) return;
-            seen = event.seq;
-            if (event.kind === "started") operation.add({ type: "started", seq: seen });
-            else if (event.kind === "output")
-              operation.add({ type: "output", seq: seen, stream: event.stream, data: event.bytes });
-            else operation.add(endOf(event.exit, seen));
-          },
-          this.#life.signal,
-          () => operation.acknowledged,
-        ),
-      );
-    } catch (error) {
-      if (this.#life.signal.aborted) return;
-      const message = error instanceof Error ? error.message : String(error);
-      operation.add({ type: "failed", seq: seen + 1, reason: "Lost", message });
-    } finally {
-      forgetTimer();
-      this.#cancelled.delete(operation.id);
-      if (!operation.terminal) this.#turns.give();
-      this.#deps.changed();
-    }
-  }
-
-  #end(operation: Operation, event: OperationEvent): void {
-    operation.add(event);
-    this.#cancelled.delete(operation.id);
-    this.#deps.changed();
-  }
-
-  #stopper(id: string): AbortSignal {
-    const known = this.#cancelled.get(id) ?? new AbortController();
-    this.#cancelled.set(id, known);
-    return known.signal;
-  }
-
-  #id(id: string, digest: string): ExecutionId & { readonly operation: string } {
-    const { runUid, attempt } = this.#deps.base;
-    return { runUid, attempt, operation: `${id}.${digest}` };
-  }
-
-  /** An executor that does not answer is asked again: every call may be repeated. */
-  async #asked<T>(call: () => Promise<T>, isEarly = false): Promise<T> {
-    const { clock } = this.#deps;
-    const until = clock.monotonic() + patienceMs;
-    for (;;) {
-      try {
-        return await call();
-      } catch (error) {
-        // Input may come before the command has had its turn.
-        const again = error instanceof ExecutorUnavailableError || (isEarly && error instanceof ExecutionNotFoundError);
-        if (!again || this.#life.signal.aborted || clock.monotonic() > until) throw error;
-        await sleep(clock, retryMs, this.#life.signal);
-      }
-    }
-  }
-}
-
-function startFailureOf(error: unknown): { reason: SessionFailure; message: string } {
-  const message = error instanceof Error ? error.message : String(error);
-  if (error instanceof AttemptOverError)
-    return { reason: "AlreadyDone", message: "it was done before, and did not run again" };
-  return { reason: error instanceof InvalidExecuteRequestError ? "Invalid" : "Lost", message };
-}
-
-function endOf(exit: ExecutionExit, seq: number): OperationEvent {
-  const { cause, exitCode, signal, outOfMemory, message } = exit;
-  switch (cause) {
-    case "timed-out":
-      return { type: "failed", seq, reason: "TimedOut", message: "it ran longer than its timeout and was ended" };
-    case "cancelled":
-      return { type: "failed", seq, reason: "Cancelled", message: "it was cancelled" };
-    case "executor-stopped":
-      return { type: "failed", seq, reason: "Lost", message: "the container of the Runtime ends" };
-    case "exited":
-    case "start-failed": {
-      const number = signal === undefined ? 0 : (constants.signals[signal as keyof typeof constants.signals] ?? 0);
-      const words = [outOfMemory ? "memory ran out (OOMKilled)" : "", message].filter(Boolean).join(": ");
-      const result = {
-        exitCode: exitCode ?? 128 + number,
-        ...(signal !== undefined && { signal }),
-        ...(words !== "" && { message: words }),
-      };
-      return { type: "completed", seq, result };
-    }
+    return this.#files.perform(operation, asked, operation.stopped);
   }
 }

@@ -317,7 +317,7 @@ spec:
                           minimum: 1
                           maximum: 32
                         operationTimeout:
-                          description: Longest time of one command (default 5m); with it, also of one on a terminal.
+                          description: Default timeout of a command (default 5m). If set, it also applies to terminals. A command can specify a longer or shorter timeout. Background commands have no default timeout.
                           type: string
                           pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                           maxLength: 32

@@ -1,0 +1,18 @@
+/** How much output of a background command is kept while nobody reads it. The agent and the client apply the same rule. */
+
+/** Below the 256 KiB at which the executor pauses a command, by at least one event. */
+const highWaterBytes = 192 * 1024;
+/** Output is discarded in batches, because each batch costs a message. */
+const lowWaterBytes = 128 * 1024;
+/** The executor counts each event as this much more than its data. */
+const eventOverheadBytes = 128;
+
+/** How many of the oldest events to discard. */
+export function unreadOutputToDiscard(events: readonly { readonly seq: number; readonly data?: Uint8Array }[]): number {
+  const sizes = events.map(({ data }) => eventOverheadBytes + (data?.byteLength ?? 0));
+  let total = sizes.reduce((sum, size) => sum + size, 0);
+  if (total <= highWaterBytes) return 0;
+  let count = 0;
+  while (total > lowWaterBytes) total -= sizes[count++] ?? total;
+  return count;
+}

@@ -1,0 +1,118 @@
+/** What both clients do while a new session waits for a Pod, and with the signal that cancels it. */
+import { formatDuration } from "#api/duration.ts";
+import type { Clock } from "#kube/ports.ts";
+import { SessionOpenTimeoutError } from "./errors.ts";
+
+/** Why a session is not ready yet, as the status of its Run reports it. */
+export interface SessionWaiting {
+  readonly name: string;
+  /** For example `InsufficientCapacity`. */
+  readonly reason: string;
+  readonly message: string;
+}
+
+export interface OpeningOptions {
+  /** Cancels the session when it is aborted, both before and after the session is ready. */
+  readonly signal?: AbortSignal | undefined;
+  /** How long to wait for the session to become ready, in milliseconds. Default: no limit. */
+  readonly openTimeoutMs?: number | undefined;
+  /** Called when the session has to wait, and whenever the reason changes. Default: print a warning to standard error. */
+  readonly onWaiting?: ((waiting: SessionWaiting) => void) | undefined;
+}
+
+export interface SessionStatus {
+  readonly phase?: string | undefined;
+  readonly reason?: string | undefined;
+  readonly message?: string | undefined;
+}
+
+export interface NewSession<T> {
+  readonly name: string;
+  /** Waits until the session is ready, and connects to it. */
+  connect(signal: AbortSignal, onStatus: (status: SessionStatus) => void): Promise<T>;
+  cancel(message: string): Promise<unknown>;
+}
+
+export const describeWaiting = ({ name, reason, message }: SessionWaiting): string =>
+  `session ${name} is waiting (${reason}): ${message}`;
+
+const warn = (waiting: SessionWaiting): void => console.warn(`kruntimes: ${describeWaiting(waiting)}`);
+
+/** Passes each new reason for waiting to `report`. */
+export function onNewReason(name: string, report: (waiting: SessionWaiting) => void): (status: SessionStatus) => void {
+  let reported: string | undefined;
+  return ({ phase = "Pending", reason, message = "" }) => {
+    if (phase !== "Pending" || reason === undefined || reason === reported) return;
+    reported = reason;
+    report({ name, reason, message });
+  };
+}
+
+/** @throws RangeError for a timeout that a timer cannot hold */
+export function checkOpeningOptions({ signal, openTimeoutMs }: OpeningOptions): void {
+  signal?.throwIfAborted();
+  if (openTimeoutMs === undefined || (openTimeoutMs > 0 && openTimeoutMs < 2 ** 31)) return;
+  throw new RangeError(
+    `openTimeoutMs is ${openTimeoutMs}; use 1 to ${2 ** 31 - 1}, or omit it to wait without a limit`,
+  );
+}
+
+/**
+ * Connects to a session that was just created. If that fails, the session is cancelled, so that it does not take the next free slot.
+ *
+ * @throws SessionOpenTimeoutError; the reason of the signal
+ */
+export async function finishOpening<T extends { close(): Promise<void> }>(
+  created: NewSession<T>,
+  { signal, openTimeoutMs, onWaiting = warn }: OpeningOptions,
+  clock: Clock,
+): Promise<T> {
+  const { name } = created;
+  const report = onNewReason(name, onWaiting);
+  let status: SessionStatus = {};
+  const timedOut = new AbortController();
+  const expire = (ms: number) => clock.after(ms, () => timedOut.abort(timeoutError(name, ms, status)));
+  const clearTimeout = openTimeoutMs === undefined ? undefined : expire(openTimeoutMs);
+  const stop = signal === undefined ? timedOut.signal : AbortSignal.any([signal, timedOut.signal]);
+  let session: T;
+  try {
+    session = await created.connect(stop, (latest) => {
+      status = latest;
+      report(latest);
+    });
+  } catch (error) {
+    const cause: unknown = stop.aborted ? stop.reason : error;
+    await created.cancel("its creator stopped waiting for it").catch(() => {}); // the first error is the useful one
+    throw cause;
+  } finally {
+    clearTimeout?.();
+  }
+  if (signal !== undefined) cancelOnAbort(session, signal, () => created.cancel("aborted by its creator"));
+  return session;
+}
+
+/** After `close()` the signal is released: it may live much longer than the session, and must not interrupt the drain. */
+function cancelOnAbort(session: { close(): Promise<void> }, signal: AbortSignal, cancel: () => Promise<unknown>): void {
+  let cancelling: Promise<unknown> | undefined;
+  const abort = () => {
+    cancelling = cancel();
+    cancelling.catch(() => {}); // `close()` tries again to end the session
+  };
+  if (signal.aborted) abort();
+  else signal.addEventListener("abort", abort, { once: true });
+  const close = session.close.bind(session);
+  session.close = async () => {
+    signal.removeEventListener("abort", abort);
+    await cancelling?.catch(() => {});
+    await close();
+  };
+}
+
+function timeoutError(name: string, ms: number, status: SessionStatus): SessionOpenTimeoutError {
+  const { phase = "Pending", reason, message } = status;
+  const why = [reason ?? phase, message].filter(Boolean).join(": ");
+  return new SessionOpenTimeoutError(
+    `session ${name} was not ready after ${formatDuration(ms)} and was cancelled (${why})`,
+    reason,
+  );
+}
