@@ -34,6 +34,28 @@ def test_a_failed_operation_leaves_the_session_open(session: Session) -> None:
     assert (missing.value.reason, late.value.reason, session.exec(["true"]).exit_code) == ("NotFound", "TimedOut", 0)
 
 
+def test_a_timeout_keeps_the_output_so_far(session: Session) -> None:
+    with pytest.raises(OperationError) as late:
+        session.exec("echo before; echo warning >&2; sleep 600", timeout=3)
+    assert (late.value.reason, late.value.stdout, late.value.stderr) == ("TimedOut", "before\n", "warning\n")
+
+
+def test_a_command_that_cannot_start_has_the_reason(session: Session) -> None:
+    result = session.exec(["nosuch"])
+    assert (result, result.message) == (CommandResult(127, "", ""), "nosuch was not found")
+    assert session.exec("kill -KILL $$").signal == "SIGKILL"
+
+
+def test_a_command_string_runs_in_bash_or_in_the_given_shell(session: Session) -> None:
+    assert [session.exec("echo $0", shell=shell).stdout for shell in (None, "sh")] == ["bash\n", "sh\n"]
+
+
+def test_an_oversized_command_fails_alone(session: Session) -> None:
+    with pytest.raises(OperationError) as large:
+        session.exec("#" * 2_000_000)
+    assert (large.value.reason, session.exec("true").exit_code) == ("Invalid", 0)
+
+
 def test_a_command_runs_once_and_whole_over_broken_connections(
     session: Session, monkeypatch: pytest.MonkeyPatch
 ) -> None:

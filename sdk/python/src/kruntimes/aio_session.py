@@ -17,14 +17,14 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketExce
 from websockets.typing import Subprotocol
 
 from . import places, requests
-from .errors import SessionEndedError, UnreachableError, error_of
+from .errors import OperationError, SessionEndedError, UnreachableError, error_of
 from .models import CommandResult, task_of
 from .operations import Operation
 
 PATIENCE = 120
 """A session that cannot be reached for so many seconds is given up."""
-ENDED, MALFORMED = 4000, 4001
-"""Close codes after which another connection does not help."""
+FINAL_CLOSE_CODES = (4000, 4001, 1009)
+"""The session has ended, or a message was malformed or too large: another connection does not help."""
 
 
 class AsyncSession:
@@ -49,11 +49,18 @@ class AsyncSession:
         env: Mapping[str, str] | None = None,
         timeout: float | None = None,
         key: str | None = None,
+        shell: str | None = None,
     ) -> CommandResult:
-        """Runs arguments, or a text for the shell, to the end; another exit code than 0 is no error.
+        """Runs an argument list or a command string to its end. A non-zero exit code is not an error.
 
-        After `timeout` seconds it raises `OperationError`. What comes again with the same `key` runs once.
+        A command string runs in `shell`. The default is bash if the image has it, and `sh` otherwise.
+        After `timeout` seconds, including the time in the queue, it raises `OperationError` with the output so far in
+        `stdout` and `stderr`. A command that is sent again with the same `key` runs only once.
         """
+        if shell is not None:
+            if not isinstance(command, str):
+                raise TypeError("shell applies only to a command string; remove it, or pass the command as a string")
+            command = [shell, "-c", command]
         given = {
             **({"shell": command} if isinstance(command, str) else {"argv": list(command)}),
             "input": input is not None,
@@ -61,24 +68,30 @@ class AsyncSession:
             "env": env and dict(env),
             "timeoutMs": timeout and round(timeout * 1000),
         }
-        result, output = await self._do({"command": {k: v for k, v in given.items() if v is not None}}, input, key)
-        stdout, stderr = (output[stream].decode(errors="replace") for stream in ("stdout", "stderr"))
-        return CommandResult(result["exitCode"], stdout, stderr)
+        operation = Operation({"command": {k: v for k, v in given.items() if v is not None}}, input, key)
+        try:
+            result = await self._run(operation)
+        except (OperationError, SessionEndedError) as error:
+            error.stdout, error.stderr = operation.text("stdout"), operation.text("stderr")
+            raise
+        stdout, stderr = operation.text("stdout"), operation.text("stderr")
+        return CommandResult(result["exitCode"], stdout, stderr, result.get("message"), result.get("signal"))
 
     async def write_file(self, path: str, content: str | bytes, *, append: bool = False) -> None:
         """Writes a file whole, with its directories: readers see the old or the new one."""
-        await self._do({"writeFile": {"path": path, "append": append}}, content)
+        await self._run(Operation({"writeFile": {"path": path, "append": append}}, content))
 
     async def read_file(self, path: str) -> bytes:
         """Raises `OperationError` with the reason `NotFound` when there is none."""
-        _, output = await self._do({"readFile": {"path": path}})
-        return bytes(output["stdout"])
+        operation = Operation({"readFile": {"path": path}})
+        await self._run(operation)
+        return bytes(operation.output["stdout"])
 
     async def list_files(self, path: str = ".") -> list[str]:
         """The names in a directory, in their order."""
         names: list[str] = []
         while True:
-            page, _ = await self._do({"listFiles": {"path": path, **({"after": names[-1]} if names else {})}})
+            page = await self._run(Operation({"listFiles": {"path": path, **({"after": names[-1]} if names else {})}}))
             names += [file["name"] for file in page.get("files", [])]
             if "next" not in page:
                 return names
@@ -95,10 +108,7 @@ class AsyncSession:
     async def __aexit__(self, *_: object) -> None:
         await self.close()
 
-    async def _do(
-        self, content: Mapping[str, Any], data: str | bytes | None = None, key: str | None = None
-    ) -> tuple[Mapping[str, Any], Mapping[str, bytearray]]:
-        operation = Operation(content, data.encode() if isinstance(data, str) else data, key)
+    async def _run(self, operation: Operation) -> Mapping[str, Any]:
         while operation.result is None:
             socket = await self._connection()
             try:
@@ -108,7 +118,7 @@ class AsyncSession:
                         await socket.send(answer)
                 self._idle.append(socket)
             except ConnectionClosed as closed:
-                if operation.result is None and closed.rcvd is not None and closed.rcvd.code in (ENDED, MALFORMED):
+                if operation.result is None and closed.rcvd is not None and closed.rcvd.code in FINAL_CLOSE_CODES:
                     raise SessionEndedError(closed.rcvd.reason) from None
                 await sleep(0.02)
             except BaseException:
@@ -117,7 +127,7 @@ class AsyncSession:
                     await socket.send(operation.cancel())
                 await socket.close()
                 raise
-        return operation.result, operation.output
+        return operation.result
 
     async def _connection(self) -> Connection:
         with suppress(IndexError):

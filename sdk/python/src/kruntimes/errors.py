@@ -49,12 +49,27 @@ class TaskFailedError(KruntimesError):
         self.task = task
 
 
-class SessionEndedError(KruntimesError):
-    """The session is over, and its files with it. Open another one."""
+class _SessionError(KruntimesError):
+    stdout: str = ""
+    """What the command printed before it failed. Only `exec` sets it."""
+    stderr: str = ""
 
 
-class OperationError(KruntimesError):
-    """An operation of a session came to no end of its own; the session goes on. Decide by `reason`, such as `TimedOut`."""
+class SessionEndedError(_SessionError):
+    """The session has ended and its files are deleted, or it never opened. Open another session."""
+
+
+class SessionOpenTimeoutError(SessionEndedError):
+    """The session was not ready within `open_timeout`, and was cancelled."""
+
+    def __init__(self, message: str, reason: str | None) -> None:
+        super().__init__(message)
+        self.reason = reason
+        """Why the session was waiting, such as `InsufficientCapacity`."""
+
+
+class OperationError(_SessionError):
+    """An operation of a session failed. The session is still open. Decide by `reason`, such as `TimedOut`."""
 
     def __init__(self, reason: str, message: str) -> None:
         super().__init__(message)

@@ -74,3 +74,7 @@ class CommandResult:
     """128 and the number of the signal where one ended it."""
     stdout: str
     stderr: str
+    message: str | None = field(default=None, compare=False)
+    """Why the command could not start (exit codes 126 and 127), or that it ran out of memory."""
+    signal: str | None = field(default=None, compare=False)
+    """The signal that ended the command, such as `SIGKILL`."""

@@ -11,19 +11,29 @@ from .errors import OperationError
 
 PIECE = 512 * 1024
 """Bytes of input in one message. One is under way at a time."""
+MAX_MESSAGE = 1024 * 1024
+"""The server answers a larger message by closing the connection."""
 
 
 class Operation:
     """Its id is its idempotency key: over whichever connection it is sent, it runs once."""
 
-    def __init__(self, content: Mapping[str, Any], data: bytes | None, key: str | None) -> None:
+    def __init__(self, content: Mapping[str, Any], data: str | bytes | None = None, key: str | None = None) -> None:
         self.result: Mapping[str, Any] | None = None
         self.output = {"stdout": bytearray(), "stderr": bytearray()}
         self._id = key or uuid.uuid4().hex
         self._content = content
-        self._data = data
+        self._data = data.encode() if isinstance(data, str) else data
         self._seq = 0
         self._taken = 0
+        size = len(self.begin())
+        if size > MAX_MESSAGE:
+            advice = "write large data to a file, or pass it as input"
+            raise OperationError("Invalid", f"the operation has {size} bytes, and the limit is {MAX_MESSAGE}; {advice}")
+
+    def text(self, stream: str) -> str:
+        """The output so far."""
+        return self.output[stream].decode(errors="replace")
 
     def begin(self) -> bytes:
         """The first message on each connection."""
