@@ -38,6 +38,7 @@ import { patches, realPatches } from "./targets/patches.ts";
 import { requests, server } from "./targets/requests.ts";
 import { scripts } from "./targets/scripts.ts";
 import { fieldSelectors, labelSelectors } from "./targets/selectors.ts";
+import { sessionMessages } from "./targets/session-messages.ts";
 import { statuses } from "./targets/statuses.ts";
 import { webhook, webhookBodies } from "./targets/webhook.ts";
 import { wire } from "./targets/wire.ts";
@@ -155,6 +156,9 @@ export const plants: Readonly<Record<string, Target>> = {
       }),
     },
   ]),
+  "a malformed session message leaves the connection open and unserved": sessionMessages((session) => ({
+    connect: (socket) => session.connect({ ...socket, close: () => {} }),
+  })),
   "a problem stands before the file": manifestFiles((file, text) => {
     const { documents, problems } = parseManifests(file, text);
     return { documents, problems: problems.map((problem) => ({ ...problem, line: problem.line - 1 })) };

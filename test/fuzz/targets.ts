@@ -13,6 +13,7 @@ import { patches } from "./targets/patches.ts";
 import { requests } from "./targets/requests.ts";
 import { scripts } from "./targets/scripts.ts";
 import { fieldSelectors, labelSelectors } from "./targets/selectors.ts";
+import { sessionMessages } from "./targets/session-messages.ts";
 import { statuses } from "./targets/statuses.ts";
 import { webhookBodies } from "./targets/webhook.ts";
 import { wire } from "./targets/wire.ts";
@@ -21,6 +22,7 @@ import { workflowSpecs } from "./targets/workflows.ts";
 /** All targets of `npm run fuzz`. */
 export const targets: readonly Target[] = [
   wire(),
+  sessionMessages(),
   webhookBodies(),
   bodies(),
   requests(),
