@@ -1,11 +1,34 @@
 import { installationFlag } from "#agent-link/flags.ts";
-import { parseStrings, servingFlagNames, servingFlags } from "#kube/process/flags.ts";
+import { choiceFlag, parseStrings, servingFlagNames, servingFlags, UsageError } from "#kube/process/flags.ts";
+
+const ownFlagNames = [
+  "installation",
+  "client-ca-file",
+  "publish-ca-file",
+  "allowed-origins",
+  "sessions-require-create",
+] as const;
 
 /** The command line of the gateway, as the chart writes it. */
 export function parseFlags(args: readonly string[]) {
-  const values = parseStrings("gateway", [...servingFlagNames, "installation", "client-ca-file"], args);
+  const values = parseStrings("gateway", [...servingFlagNames, ...ownFlagNames], args);
   const serving = servingFlags("gateway", values, 8443);
-  const clientCa = values["client-ca-file"];
-  const certificate = { ...serving.certificate, ...(clientCa !== undefined && { clientCa }) };
-  return { ...serving, certificate, ...installationFlag("gateway", values.installation) };
+  const { "client-ca-file": clientCa, "sessions-require-create": requireCreate = "false" } = values;
+  return {
+    ...serving,
+    ...installationFlag("gateway", values.installation),
+    certificate: { ...serving.certificate, ...(clientCa !== undefined && { clientCa }) },
+    publishCaFile: values["publish-ca-file"],
+    allowedOrigins: (values["allowed-origins"] ?? "").split(",").filter(Boolean).map(parseOrigin),
+    sessionsRequireCreate:
+      choiceFlag("gateway", "sessions-require-create", requireCreate, ["true", "false"]) === "true",
+  };
+}
+
+/** Returns the origin as browsers send it: in lower case, and without a default port. */
+function parseOrigin(text: string): string {
+  const url = URL.parse(text);
+  if (url !== null && url.href === `${url.origin}/` && !text.includes("*")) return url.origin;
+  const advice = "write a scheme, a host and an optional port, such as https://app.example.com";
+  throw new UsageError("gateway", `--allowed-origins: "${text}" is not an origin; ${advice}`);
 }

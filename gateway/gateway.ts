@@ -4,11 +4,13 @@ import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { KeyPair } from "#kube/process/http-server.ts";
 import type { Client } from "#kube/resource.ts";
 import { AccessControl, type Authenticate } from "./access/access.ts";
+import { credentialsOf } from "./access/credentials.ts";
 import { AgentPools } from "./functions/agent-pools.ts";
 import { FunctionPlaces } from "./functions/places.ts";
 import { addFunctionRoutes } from "./functions/routes.ts";
+import type { GatewayLimits } from "./limits.ts";
 import { openApi } from "./openapi.ts";
-import { type GatewayLimits, type GatewayServer, serveGateway } from "./server.ts";
+import { type GatewayServer, serveGateway } from "./server.ts";
 import { addSessionRoutes } from "./sessions/routes.ts";
 import { Callers, type ConnectAs } from "./tasks/callers.ts";
 import { addTaskRoutes } from "./tasks/routes.ts";
@@ -25,11 +27,15 @@ export interface GatewayOptions {
   readonly host: string;
   readonly pair: KeyPair;
   readonly limits?: GatewayLimits;
+  /** The origins of the web pages that may call the gateway. */
+  readonly allowedOrigins?: readonly string[];
+  /** Whether connecting to a session requires `create` on runs/session in addition to `get`. */
+  readonly sessionsRequireCreate?: boolean;
 }
 
 /** Starts a gateway; it serves when this resolves. */
 export async function startGateway(options: GatewayOptions): Promise<GatewayServer> {
-  const { client, clock, random, authenticate, link } = options;
+  const { client, clock, random, authenticate, link, sessionsRequireCreate = false } = options;
   const ending = new AbortController();
   const places = new FunctionPlaces(options);
   await places.start(ending.signal);
@@ -39,10 +45,19 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
   const sessions = new SessionRelay(client, link);
   const server = await serveGateway({
     ...options,
+    identify: (request) => access.user(credentialsOf(request)),
     routes(gateway) {
-      gateway.get("/openapi.json", async () => openApi);
+      gateway.get("/openapi.json", { config: { isPublic: true } }, async () => openApi);
       addFunctionRoutes(gateway, { access, places, agents, random });
-      addSessionRoutes(gateway, { access, sessions, callers, clock, random, ending: ending.signal });
+      addSessionRoutes(gateway, {
+        access,
+        sessions,
+        sessionsRequireCreate,
+        callers,
+        clock,
+        random,
+        ending: ending.signal,
+      });
       addTaskRoutes(gateway, { callers, clock, random, ending: ending.signal });
     },
   });

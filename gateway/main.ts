@@ -2,7 +2,7 @@ import { tlsLink } from "#agent-link/links.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { apiAccess } from "#kube/process/api-access.ts";
-import { expiryOf, followKeyPair, readKeyPair } from "#kube/process/certificate-files.ts";
+import { expiryOf, followKeyPair, readKeyPair, readOptionalCa } from "#kube/process/certificate-files.ts";
 import { untilAborted } from "#kube/process/component.ts";
 import { serveHttp } from "#kube/process/http-server.ts";
 import { single } from "#kube/process/metrics.ts";
@@ -12,6 +12,7 @@ import { createLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { tokenReviews } from "./access/token-review.ts";
 import { parseFlags } from "./flags.ts";
 import { startGateway } from "./gateway.ts";
+import { publishCa } from "./publish-ca.ts";
 import type { GatewayServer } from "./server.ts";
 
 /** `kruntimes gateway`: functions, sessions and tasks for programs outside the cluster. All replicas work. */
@@ -25,6 +26,10 @@ export async function main(args: readonly string[]): Promise<void> {
   const client = createClient(httpTransport({ ...access, ...ports, userAgent }));
 
   let pair = await readKeyPair(flags.certificate);
+  const { publishCaFile } = flags;
+  if (publishCaFile !== undefined) {
+    void publishCa(() => readOptionalCa(publishCaFile), { client, clock, logger, signal: shutdown });
+  }
   let gateway: GatewayServer | undefined;
   const probes = await serveHttp({
     port: flags.probePort,
@@ -68,6 +73,8 @@ export async function main(args: readonly string[]): Promise<void> {
     port: flags.port,
     host: "::",
     pair,
+    allowedOrigins: flags.allowedOrigins,
+    sessionsRequireCreate: flags.sessionsRequireCreate,
   });
   gateway = running;
   logger.info("serving", { port: running.port, probePort: probes.port });

@@ -12,7 +12,7 @@ import { taskOf } from "./tasks/task.ts";
 /** `METHOD path` of every route, with names of parameters as OpenAPI writes them. */
 function served(): string[] {
   const gateway = Fastify({ exposeHeadRoutes: false });
-  const routes: string[] = [];
+  const routes = ["get /healthz"]; // the server adds this route itself
   gateway.addHook("onRoute", ({ method, url }) => {
     const path = url.replaceAll(/:(\w+)/g, "{$1}").replace("*", "{path}");
     for (const one of [method].flat()) routes.push(`${one.toLowerCase()} ${path}`);

@@ -50,6 +50,14 @@ export const openApi = {
   },
   security: [{ token: [] }],
   paths: {
+    "/healthz": {
+      get: {
+        operationId: "checkHealth",
+        summary: "The health check for load balancers",
+        security: [],
+        responses: { 200: { description: "The replica accepts requests." } },
+      },
+    },
     "/v1/namespaces/{namespace}/functions": {
       parameters: [namespace],
       get: {

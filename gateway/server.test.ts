@@ -1,46 +1,161 @@
-import type { ClientRequest } from "node:http";
-import { request } from "node:https";
-import { expect, test } from "vitest";
+import { once } from "node:events";
+import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
+import { Agent, request } from "node:https";
+import { connect } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import { takeOver } from "#kube/process/route-upgrades.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
-import { serveGateway } from "./server.ts";
+import { tokenOf } from "./access/access.ts";
+import { defaultLimits, type GatewayLimits } from "./limits.ts";
+import { type ServeGatewayOptions, serveGateway } from "./server.ts";
 
-test("bodies that never end leave room for others, and who finds none is told to come again", async () => {
-  const pair = makeCertificate("localhost");
-  const limits = { bodyBytes: 100_000, allBodiesBytes: 400_000, requests: 100, connections: 100 };
+const pair = makeCertificate("localhost");
+const page = "https://app.example.com";
+
+/** Starts a gateway on which every token is the name of its user. */
+async function start(limits: Partial<GatewayLimits> = {}, options: Partial<ServeGatewayOptions> = {}) {
   const gateway = await serveGateway({
     port: 0,
     host: "127.0.0.1",
     pair,
     logger: silentLogger,
-    limits,
-    routes: (app) => void app.post("/", async (asked) => String((asked.body as Buffer).length)),
-  });
-  const open: ClientRequest[] = [];
-  /** Sends what it announces, or only a part of it. */
-  const post = (bytes: number, sent = bytes) =>
-    new Promise<{ code: number | undefined; again: string | undefined }>((resolve) => {
-      const options = { host: "localhost", port: gateway.port, ca: pair.cert, agent: false, method: "POST" };
-      const asked = request({ ...options, headers: { "content-length": bytes, "content-type": "text/plain" } });
-      asked.on("response", (response) => {
-        response.resume();
-        resolve({ code: response.statusCode, again: response.headers["retry-after"] });
+    limits: { ...defaultLimits, ...limits },
+    allowedOrigins: [page],
+    identify: async ({ headers }) => ({ username: tokenOf(headers.authorization) }),
+    routes(app) {
+      app.post("/", async () => "done");
+      app.get("/stream", (_, reply) => void reply.hijack().raw.writeHead(200, { "x-mine": "1" }).end());
+      app.get("/echo", (_, reply) => {
+        const socket = takeOver(reply.hijack().raw);
+        socket.write("HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: echo\r\n\r\n");
+        socket.pipe(socket);
       });
-      asked.on("error", () => {}); // it is ended below
-      open.push(asked);
-      asked.write(Buffer.alloc(sent));
-      if (sent === bytes) asked.end();
-    });
+    },
+    ...options,
+  });
+  const agent = new Agent({ ca: pair.cert, keepAlive: true });
+  onTestFinished(() => {
+    agent.destroy();
+    return gateway.close();
+  });
+  const open = (method: string, path: string, headers: OutgoingHttpHeaders = {}) =>
+    request({ host: "127.0.0.1", port: gateway.port, agent, method, path, headers }).on("error", () => {});
+  const send = async (method: string, path: string, headers?: OutgoingHttpHeaders, body?: Buffer) => {
+    const [response] = await once(open(method, path, headers).end(body), "response");
+    await (response as IncomingMessage).toArray();
+    return response as IncomingMessage;
+  };
+  const as = (user?: string) => ({ "content-type": "text/plain", ...(user && { authorization: `Bearer ${user}` }) });
+  /** Announces a body and never sends it. */
+  const hold = (user: string | undefined, bytes = 2) => {
+    const held = open("POST", "/", { ...as(user), "content-length": bytes });
+    held.flushHeaders();
+    return held;
+  };
+  const post = (user: string, bytes = 2) => send("POST", "/", as(user), Buffer.alloc(bytes));
+  const inProgress = (count: number) => expect.poll(() => gateway.atWork).toBe(count);
+  return { gateway, open, send, hold, post, inProgress };
+}
 
-  // How many unfinished ones have arrived is seen by what the next one is told.
-  await expect
-    .poll(async () => {
-      void post(100_000, 1);
-      return post(100_000);
-    })
-    .toEqual({ code: 429, again: "1" });
-  expect((await post(10)).code).toBe(200);
-  for (const asked of open) asked.destroy();
-  await expect.poll(async () => (await post(100_000)).code).toBe(200);
-  await gateway.close();
+test("unfinished requests without a token get a 401 and take neither slots nor memory", async () => {
+  const { hold, post, gateway } = await start({ requests: 2, bodyBytes: 100_000, allBodiesBytes: 400_000 });
+  const responses = await Promise.all([1, 2, 3, 4].map(() => once(hold(undefined, 100_000), "response")));
+  expect(responses.map(([response]) => response.statusCode)).toEqual([401, 401, 401, 401]);
+  expect(gateway.atWork).toBe(0);
+  expect((await post("ann", 100_000)).statusCode).toBe(200);
+});
+
+test("one user gets half of the slots, and the health check needs none", async () => {
+  const { hold, post, send, inProgress } = await start({ requests: 4 });
+  const [first] = [hold("ann"), hold("ann")];
+  await inProgress(2);
+  expect(await post("ann")).toMatchObject({ statusCode: 429, headers: { "retry-after": "1" } });
+  expect((await post("bob")).statusCode).toBe(200);
+  hold("bob");
+  hold("cem");
+  await inProgress(4);
+  expect((await post("dia")).statusCode).toBe(429);
+  for (const method of ["GET", "HEAD"]) expect((await send(method, "/healthz")).statusCode).toBe(200);
+  first?.destroy();
+  await inProgress(3);
+  expect((await post("ann")).statusCode).toBe(200);
+});
+
+test("bodies that never end leave room for others, and who finds none is told to come again", async () => {
+  const { hold, post, inProgress } = await start({ bodyBytes: 100_000, allBodiesBytes: 400_000 });
+  const first = hold("ann", 100_000);
+  await inProgress(1);
+  expect(await post("ann", 100_000)).toMatchObject({ statusCode: 429, headers: { "retry-after": "1" } });
+  expect([(await post("ann", 10)).statusCode, (await post("bob", 100_000)).statusCode]).toEqual([200, 200]);
+  hold("bob", 100_000);
+  hold("cem", 100_000);
+  await inProgress(3);
+  expect([(await post("dia", 100_000)).statusCode, (await post("dia", 10)).statusCode]).toEqual([429, 200]);
+  first.destroy();
+  await inProgress(2);
+  expect((await post("ann", 100_000)).statusCode).toBe(200);
+});
+
+test("a caller who leaves during authentication does not leak a slot", async () => {
+  const arrived = Promise.withResolvers<void>();
+  const left = Promise.withResolvers<void>();
+  const identify = async ({ socket }: IncomingMessage) => {
+    socket.once("close", () => left.resolve());
+    arrived.resolve();
+    await left.promise;
+    return { username: "ann" };
+  };
+  const { hold, post } = await start({ requests: 2 }, { identify });
+  const held = hold("ann");
+  await arrived.promise;
+  held.destroy();
+  await left.promise;
+  expect((await post("ann")).statusCode).toBe(200);
+});
+
+test("connections that send nothing are evicted before they lock users out; requests and upgrades stay", async () => {
+  const { gateway, open, hold, post, inProgress } = await start({ connections: 5 });
+  const upgrade = { authorization: "Bearer ann", connection: "upgrade", upgrade: "echo" };
+  const [, upgraded] = await once(open("GET", "/echo", upgrade).end(), "upgrade");
+  const held = hold("ann");
+  await inProgress(1);
+  const silent = Array.from({ length: 10 }, () => connect(gateway.port, "127.0.0.1").on("error", () => {}));
+  await expect.poll(() => silent.filter(({ closed }) => closed).length).toBe(8);
+  expect((await post("bob")).statusCode).toBe(200);
+  expect(await once(held.end("ab"), "response")).toMatchObject([{ statusCode: 200 }]);
+  upgraded.end("still here");
+  expect(String(await once(upgraded, "data"))).toBe("still here");
+  for (const socket of silent) socket.destroy();
+});
+
+test("responses ask proxies not to buffer them, and connections outlast those of a load balancer", async () => {
+  const { send } = await start();
+  const { headers } = await send("GET", "/stream", { authorization: "Bearer ann" });
+  expect(headers).toMatchObject({ "x-accel-buffering": "no", "x-mine": "1", "keep-alive": "timeout=620" });
+});
+
+test("a page from an allowed origin passes the preflight and can read responses and errors", async () => {
+  const { send } = await start();
+  expect(await send("OPTIONS", "/", { origin: page, "access-control-request-method": "POST" })).toMatchObject({
+    statusCode: 204,
+    headers: {
+      "access-control-allow-origin": page,
+      "access-control-allow-methods": "POST",
+      "access-control-allow-headers": "authorization, *",
+    },
+  });
+  for (const token of [{ authorization: "Bearer ann" }, {}]) {
+    const { headers } = await send("GET", "/stream", { origin: page, ...token });
+    expect(headers).toMatchObject({ "access-control-allow-origin": page, vary: "origin" });
+    expect(headers).not.toHaveProperty("access-control-allow-credentials");
+  }
+});
+
+test.each([`${page}.evil.test`, "http://app.example.com", "null"])("the origin %s is not allowed", async (origin) => {
+  const { send } = await start();
+  const preflight = await send("OPTIONS", "/", { origin, "access-control-request-method": "POST" });
+  const direct = await send("GET", "/stream", { origin, authorization: "Bearer ann" });
+  expect([preflight.statusCode, direct.statusCode]).toEqual([403, 200]);
+  for (const { headers } of [preflight, direct]) expect(headers).not.toHaveProperty("access-control-allow-origin");
 });

@@ -1,30 +1,31 @@
+import type { IncomingMessage } from "node:http";
 import type { Server as HttpsServer } from "node:https";
-import Fastify, { type FastifyError, type FastifyInstance } from "fastify";
+import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
+import { failureHeader } from "#api/gateway-api.ts";
 import type { Logger } from "#kube/ports.ts";
-import { BodyRoom, takeRoom } from "#kube/process/body-room.ts";
 import type { KeyPair } from "#kube/process/http-server.ts";
 import { routeUpgrades } from "#kube/process/route-upgrades.ts";
 import { contextOf, serving } from "#kube/process/server-life.ts";
-import { keepAliveMs, patience } from "#kube/process/server-limits.ts";
+import { evictUnprotected, patience } from "#kube/process/server-limits.ts";
+import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import { DeletedError } from "#kube/watch-object.ts";
+import { corsHeaders, isPreflight } from "./cors.ts";
+import { defaultLimits, type GatewayLimits, RequestLimiter } from "./limits.ts";
 
-export interface GatewayLimits {
-  /** Largest body of a request in bytes. */
-  readonly bodyBytes: number;
-  /** Room for the bodies of all requests at work in bytes. */
-  readonly allBodiesBytes: number;
-  /** Requests at work at a time, waiting ones included. */
-  readonly requests: number;
-  readonly connections: number;
+declare module "fastify" {
+  interface FastifyRequest {
+    /** The authenticated user of a request to the gateway. Not set on public routes. */
+    requester: Requester;
+  }
+  interface FastifyContextConfig {
+    /** The route needs no token. It must respond at once and have no body, because no limit applies to it. */
+    readonly isPublic?: boolean;
+  }
 }
 
-export const defaultLimits: GatewayLimits = {
-  bodyBytes: 1024 * 1024,
-  allBodiesBytes: 128 * 1024 * 1024,
-  requests: 512,
-  connections: 2000,
-};
+/** A load balancer must close an idle connection first, or it sends requests into a closing one. Google's keeps them for 600 s. */
+const keepAliveMs = 620_000;
 
 export interface ServeGatewayOptions {
   /** 0 takes a free one. */
@@ -33,6 +34,10 @@ export interface ServeGatewayOptions {
   readonly pair: KeyPair;
   readonly logger: Logger;
   readonly limits?: GatewayLimits;
+  /** The origins of the web pages that may call the gateway. */
+  readonly allowedOrigins?: readonly string[];
+  /** Authenticates a request from its headers and its connection. @throws StatusError 401 */
+  readonly identify: (request: IncomingMessage) => Promise<Requester>;
   /** Adds what is served. */
   readonly routes: (gateway: FastifyInstance) => void;
 }
@@ -47,16 +52,14 @@ export interface GatewayServer {
   close(): Promise<void>;
 }
 
-/** The HTTPS server of the gateway: every failure is a Status, and what strangers send is bounded before it is kept. */
+/** The HTTPS server of the gateway: every failure is a Status, and a request is authenticated before it uses a slot or memory. */
 export async function serveGateway(options: ServeGatewayOptions): Promise<GatewayServer> {
-  const { logger, pair, limits = defaultLimits } = options;
-  const { requestTimeout: _, ...timeouts } = patience;
+  const { logger, pair, limits = defaultLimits, allowedOrigins = [] } = options;
   const gateway = Fastify({
     logger: false,
     // How long an answer may take is the business of its function; a body has to come within the time of the headers' rule.
     https: {
-      ...timeouts,
-      requestTimeout: patience.requestTimeout,
+      ...patience,
       ...contextOf(pair),
       noDelay: true,
       // Who has no certificate, or a foreign one, may have a token.
@@ -64,53 +67,55 @@ export async function serveGateway(options: ServeGatewayOptions): Promise<Gatewa
       rejectUnauthorized: false,
     },
     keepAliveTimeout: keepAliveMs,
+    // Fastify overwrites the value in `https` with this one, which defaults to no limit.
+    requestTimeout: patience.requestTimeout,
     bodyLimit: limits.bodyBytes,
     exposeHeadRoutes: false,
     forceCloseConnections: "idle",
     routerOptions: { maxParamLength: 512, ignoreTrailingSlash: true },
+    frameworkErrors: sendFailure,
   });
   gateway.removeAllContentTypeParsers();
   gateway.addContentTypeParser("*", { parseAs: "buffer" }, (_request, body, done) => done(null, body));
-  let atWork = 0;
-  const room = new BodyRoom(limits.allBodiesBytes);
+  const server = gateway.server as HttpsServer;
+  const protect = evictUnprotected(server);
+  const limiter = new RequestLimiter(limits);
+  gateway.decorateRequest("requester");
   gateway.addHook("onRequest", async (request, reply) => {
-    if (!takeRoom(room, request.raw, reply.raw, limits.bodyBytes)) {
-      throw new StatusError(
-        failure(429, "TooManyRequests", "too many large requests at a time; try again in a moment"),
-        1000,
-      );
+    // Set on the raw response, because streams and function calls bypass Fastify's reply.
+    const headers = { "x-accel-buffering": "no", ...corsHeaders(request, allowedOrigins) };
+    for (const [name, value] of Object.entries(headers)) reply.raw.setHeader(name, value);
+    if (isPreflight(request)) return reply.code(204).send();
+    if (request.is404) {
+      const message = `there is no ${request.method} ${request.url.split("?")[0]}; GET /openapi.json lists what there is`;
+      throw new StatusError(failure(404, "NotFound", message));
     }
-    if (atWork >= limits.requests) {
-      const message = `${limits.requests} requests are at work; try again in a moment`;
-      throw new StatusError(failure(429, "TooManyRequests", message), 1000);
-    }
-    atWork++;
-    reply.raw.once("close", () => {
-      atWork--;
-    });
+    if (request.routeOptions.config.isPublic) return;
+    request.requester = await options.identify(request.raw);
+    // The caller left during authentication. The response has closed already, so nothing would release a slot.
+    if (reply.raw.destroyed) return reply.hijack();
+    reply.raw.once("close", limiter.admit(request.requester.username, request.headers));
+    protect(reply.raw);
   });
-  gateway.setNotFoundHandler((request) => {
-    const message = `there is no ${request.method} ${request.url.split("?")[0]}; GET /openapi.json lists what there is`;
-    throw new StatusError(failure(404, "NotFound", message));
-  });
-  gateway.setErrorHandler((thrown: unknown, request, reply) => {
+  function sendFailure(thrown: unknown, request: FastifyRequest, reply: FastifyReply): FastifyReply {
     const error = statusOf(thrown, limits);
     if (error.code >= 500 && error.code !== 503) logger.error("a request failed", { path: request.url, error: thrown });
     if (error.retryAfterMs !== undefined) reply.header("retry-after", Math.ceil(error.retryAfterMs / 1000));
     return reply
       .code(error.code)
       .type("application/json")
-      .header("kruntimes-failure", error.status.reason ?? "Unknown")
+      .header(failureHeader, error.status.reason ?? "Unknown")
       .send(JSON.stringify(error.status));
-  });
+  }
+  gateway.setErrorHandler(sendFailure);
+  gateway.get("/healthz", { config: { isPublic: true }, exposeHeadRoute: true }, async () => "ok\n");
   options.routes(gateway as unknown as FastifyInstance);
-  const server = gateway.server as HttpsServer;
   routeUpgrades(server);
   const listen = () => gateway.listen({ port: options.port, host: options.host });
   return {
     ...(await serving(server, { connections: limits.connections, logger, listen, close: () => gateway.close() })),
     get atWork() {
-      return atWork;
+      return limiter.requests;
     },
   };
 }

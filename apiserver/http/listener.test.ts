@@ -34,6 +34,18 @@ async function call(path: string, options?: Call): Promise<{ code: number; text:
 const echo: HttpHandler = async ({ signal, body, ...asked }) =>
   jsonAnswer(201, { ...asked, body: body.toString("latin1"), aborted: signal.aborted });
 
+test("the body of a request without the token is not read, so it takes no memory from the user", async () => {
+  listener = await listen(echo, { authorized: (authorization) => authorization === "Bearer right" });
+  const unfinished = await call("/", {
+    method: "POST",
+    body: "a",
+    headers: { "content-length": "3000000", connection: "close" },
+  });
+  expect(JSON.parse(unfinished.text)).toMatchObject({ body: "" });
+  const headers = { authorization: "Bearer right", connection: "close" };
+  expect(JSON.parse((await call("/", { method: "POST", body: "a", headers })).text)).toMatchObject({ body: "a" });
+});
+
 test("a request arrives with method, path, query, headers and body", async () => {
   listener = await listen(echo);
   const headers = { "content-type": "text/x", "x-two": "2" };

@@ -21,12 +21,14 @@ export interface ListenOptions {
   readonly tls?: Certificate;
   /** Takes the connections over that ask for another protocol. */
   readonly upgrades?: Upgrades;
+  /** Checks the Authorization header. If it fails, the handler gets the request without its body. By default, all requests pass. */
+  readonly authorized?: (authorization: string | undefined) => boolean;
 }
 
 /** As a Kubernetes API server: selectors and tokens can be long. In bytes. */
 const maxHeaderSize = 1024 * 1024;
 
-/** Bodies are read before the token is looked at, and every user of the machine can send some. In bytes. */
+/** The total size of the bodies of all requests in progress, in bytes. */
 const bodyRoomBytes = 128 * 1024 * 1024;
 
 /**
@@ -35,12 +37,14 @@ const bodyRoomBytes = 128 * 1024 * 1024;
  */
 export async function listen(
   handler: HttpHandler,
-  { port = 0, tls, upgrades }: ListenOptions = {},
+  { port = 0, tls, upgrades, authorized = () => true }: ListenOptions = {},
 ): Promise<HttpListener> {
   const room = new BodyRoom(bodyRoomBytes);
   const listener: RequestListener = (request, response) => {
+    // Every user of the machine can connect, but only callers with the token may use the memory for bodies.
+    const budget = authorized(request.headers.authorization) ? room : undefined;
     // Nothing is said to a caller whose connection has to break.
-    serve(handler, request, response, room).catch(() => response.destroy());
+    serve(handler, request, response, budget).catch(() => response.destroy());
   };
   const server =
     tls === undefined
@@ -76,13 +80,13 @@ async function serve(
   handler: HttpHandler,
   incoming: IncomingMessage,
   response: ServerResponse,
-  room: BodyRoom,
+  room: BodyRoom | undefined,
 ): Promise<void> {
   const gone = new AbortController();
   response.on("close", () => gone.abort());
-  const share = room.open();
-  response.on("close", share.free);
-  const body = await readBody(incoming, share);
+  const share = room?.open();
+  response.on("close", () => share?.free());
+  const body = share === undefined ? Buffer.alloc(0) : await readBody(incoming, share);
   if (body === "no room") {
     const message = "too many large requests at a time; try again in a moment";
     return send(statusAnswer(failure(429, "TooManyRequests", message), 1000), response, gone.signal);

@@ -6,7 +6,7 @@ import type { ApiStatus } from "#api/meta.ts";
 import type { Logger } from "#kube/ports.ts";
 import type { KeyPair } from "#kube/process/http-server.ts";
 import { contextOf, serving } from "#kube/process/server-life.ts";
-import { keepAliveMs, patience } from "#kube/process/server-limits.ts";
+import { evictUnprotected, keepAliveMs, patience } from "#kube/process/server-limits.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { statusErrorOf } from "../logs/errors.ts";
 import { type Caller, callerOf, type Peer } from "./identity.ts";
@@ -99,9 +99,11 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
     return peer;
   }
 
+  const protect = evictUnprotected(api.server);
   api.decorateRequest("caller");
-  api.addHook("onRequest", async (request) => {
-    request.caller = callerOf(peerOf(request.raw.socket as TLSSocket), request.headers, config);
+  api.addHook("onRequest", async (request, reply) => {
+    request.caller = callerOf(peerOf(request.raw.socket as TLSSocket), request.raw.headersDistinct, config);
+    protect(reply.raw);
   });
   // Nothing here has a body: what comes is thrown away.
   api.removeAllContentTypeParsers();

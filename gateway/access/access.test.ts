@@ -76,3 +76,18 @@ test("what a refusal says tells which right is missing", async () => {
     "ada may not call Run n/b: the right is the verb call on runs.kruntimes.io (no role)",
   );
 });
+
+test("a flood of made-up tokens does not delay the review of a token that was accepted before", async () => {
+  const clock = new VirtualClock();
+  const slow = Promise.withResolvers<undefined>();
+  const authenticate = async (token: string) => (token.startsWith("good") ? { username: "ada" } : slow.promise);
+  const access = new AccessControl({ transport: {} as Transport, clock, authenticate });
+  await access.user("Bearer good");
+  await clock.advance(60_000);
+  const flood = Promise.allSettled(Array.from({ length: 64 }, (_, index) => access.user(`Bearer bad-${index}`)));
+  await expect(access.user("Bearer one-more")).rejects.toMatchObject({ code: 429 });
+  expect(await access.user("Bearer good")).toEqual({ username: "ada" });
+  slow.resolve(undefined);
+  await flood;
+  expect(await access.user("Bearer good-and-new")).toEqual({ username: "ada" });
+});

@@ -3,6 +3,7 @@ import { group, version } from "#api/labels.ts";
 import { sessionsGroup, sessionsVersion } from "#api/session-api.ts";
 import { reviewAccess } from "#kube/access-review.ts";
 import type { Clock } from "#kube/ports.ts";
+import { Seats } from "#kube/process/seats.ts";
 import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import { Memo } from "./memo.ts";
@@ -13,6 +14,8 @@ const rights = {
   list: { verb: "list", group, version },
   // The same as through the API server.
   "work in": { verb: "get", group: sessionsGroup, version: sessionsVersion, subresource: "session" },
+  // Required in addition when the chart value sessions.requireCreate is set.
+  "connect to": { verb: "create", group: sessionsGroup, version: sessionsVersion, subresource: "session" },
 } as const;
 
 export type RunVerb = keyof typeof rights;
@@ -22,6 +25,8 @@ const yesMs = 5000;
 /** A no holds shorter, because somebody may be busy to give the right. */
 const noMs = 1000;
 const maxEntries = 4096;
+/** Anyone can make up tokens. Their reviews must not crowd out the reviews for users whose tokens were accepted before. */
+const maxNewTokenReviews = 64;
 /** How long the API server has for a review, in milliseconds. */
 const reviewTimeoutMs = 2000;
 
@@ -34,6 +39,9 @@ export class AccessControl {
   readonly #authenticate: Authenticate;
   readonly #users: Memo<Requester | undefined>;
   readonly #rights: Memo<string | undefined>;
+  /** Hashes of the tokens that passed their last review, oldest first. */
+  readonly #accepted = new Set<string>();
+  readonly #newTokenReviews = new Seats("reviews of new tokens", maxNewTokenReviews, maxNewTokenReviews);
 
   constructor(deps: { readonly transport: Transport; readonly clock: Clock; readonly authenticate: Authenticate }) {
     this.#transport = deps.transport;
@@ -44,7 +52,7 @@ export class AccessControl {
 
   /**
    * @param authorization header of the request, or who was proven by a certificate
-   * @throws StatusError 401
+   * @throws StatusError 401; 429 when too many new tokens are being reviewed
    */
   async user(authorization: string | Requester | undefined): Promise<Requester> {
     if (typeof authorization === "object") return authorization;
@@ -52,8 +60,18 @@ export class AccessControl {
     // The token itself is not kept.
     const key = hash("sha256", token, "base64");
     const ttl = (user: Requester | undefined) => (user === undefined ? noMs : yesMs);
-    const user = await this.#users.get(key, ttl, () => this.#authenticate(token));
+    const user = await this.#users.get(key, ttl, () => this.#review(key, token));
     if (user === undefined) throw unauthorized("the token is not valid, or not any more; get a new one");
+    return user;
+  }
+
+  async #review(key: string, token: string): Promise<Requester | undefined> {
+    const release = this.#accepted.has(key) ? undefined : this.#newTokenReviews.take(undefined);
+    const user = await this.#authenticate(token).finally(release);
+    this.#accepted.delete(key);
+    if (user !== undefined) this.#accepted.add(key);
+    const [oldest = ""] = this.#accepted;
+    if (this.#accepted.size > maxEntries) this.#accepted.delete(oldest);
     return user;
   }
 

@@ -3,7 +3,6 @@ import { callIdHeader } from "#api/gateway-api.ts";
 import type { Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { AccessControl } from "../access/access.ts";
-import { credentialsOf } from "../access/credentials.ts";
 import type { AgentPools } from "./agent-pools.ts";
 import { passAnswer } from "./pass-answer.ts";
 import type { FunctionPlaces } from "./places.ts";
@@ -41,12 +40,15 @@ export function addFunctionRoutes(gateway: FastifyInstance, deps: FunctionRouteD
   const { access, places } = deps;
   const root = "/v1/namespaces/:namespace/functions";
 
-  gateway.get<Named>(root, async ({ raw, params: { namespace } }) => {
-    await access.demand(await access.user(credentialsOf(raw)), "list", { namespace });
+  gateway.get<Named>(root, async ({ requester, params: { namespace } }) => {
+    await access.demand(requester, "list", { namespace });
     return { items: places.list(namespace) };
   });
-  gateway.post<Named>(`${root}/:name/call`, (request, reply) => pass(deps, request, reply, "call"));
-  gateway.all<Named>(`${root}/:name/http/*`, (request, reply) => {
+  // Runs before the body is read, so that a user without permission cannot hold a slot by sending the body slowly.
+  const onRequest = ({ requester, params: { namespace, name } }: FastifyRequest<Named>) =>
+    access.demand(requester, "call", { namespace, name });
+  gateway.post<Named>(`${root}/:name/call`, { onRequest }, (request, reply) => pass(deps, request, reply, "call"));
+  gateway.all<Named>(`${root}/:name/http/*`, { onRequest }, (request, reply) => {
     // By its place: a function or a namespace may be called "http", too.
     return pass(deps, request, reply, `http/${/^(?:\/[^/?]*){6}\/?(.*)$/s.exec(request.url)?.[1] ?? ""}`);
   });
@@ -54,13 +56,12 @@ export function addFunctionRoutes(gateway: FastifyInstance, deps: FunctionRouteD
 
 /** Passes a request on to the agent that has the function, and its answer back. */
 async function pass(
-  { access, places, agents, random }: FunctionRouteDeps,
+  { places, agents, random }: FunctionRouteDeps,
   request: FastifyRequest<Named>,
   reply: FastifyReply,
   path: string,
 ): Promise<void> {
   const { namespace, name } = request.params;
-  await access.demand(await access.user(credentialsOf(request.raw)), "call", { namespace, name });
   const place = await places.find(namespace, name);
   const id = request.headers[callIdHeader] ?? random.uuid();
   const headers: Record<string, string | string[]> = { [callIdHeader]: id };
@@ -73,6 +74,7 @@ async function pass(
   agents.send(place, asked, passAnswer(reply, id, begun));
   await begun.promise.catch((error: unknown) => {
     const message = `the Pod of function ${name} does not answer; whether the call was begun is not known`;
-    throw new StatusError(failure(503, "ServiceUnavailable", message), 1000, { cause: error });
+    // No Retry-After: it would invite HTTP libraries to repeat a call that may have started.
+    throw new StatusError(failure(503, "ServiceUnavailable", message), undefined, { cause: error });
   });
 }

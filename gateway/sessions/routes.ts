@@ -3,13 +3,16 @@ import type { SessionRelay } from "#agent-link/session-relay.ts";
 import { drainRun, hasEnded } from "#client/runs/runs.ts";
 import { takeOver } from "#kube/process/route-upgrades.ts";
 import type { AccessControl } from "../access/access.ts";
-import { credentialsOf } from "../access/credentials.ts";
 import { addCollection, type TaskRouteDeps } from "../tasks/routes.ts";
 
 /** Sessions for SDKs and browsers: open, connect, close. */
 export function addSessionRoutes(
   gateway: FastifyInstance,
-  deps: TaskRouteDeps & { readonly access: AccessControl; readonly sessions: SessionRelay },
+  deps: TaskRouteDeps & {
+    readonly access: AccessControl;
+    readonly sessions: SessionRelay;
+    readonly sessionsRequireCreate: boolean;
+  },
 ): void {
   const { access, sessions } = deps;
   addCollection(
@@ -19,9 +22,9 @@ export function addSessionRoutes(
   );
   gateway.get<{ Params: { namespace: string; name: string } }>(
     "/v1/namespaces/:namespace/sessions/:name/connect",
-    async ({ raw, headers, params: { namespace, name } }, reply) => {
-      const user = await access.user(credentialsOf(raw));
+    async ({ requester: user, headers, params: { namespace, name } }, reply) => {
       await access.demand(user, "work in", { namespace, name });
+      if (deps.sessionsRequireCreate) await access.demand(user, "connect to", { namespace, name });
       await sessions.relay({ namespace, name, headers, user: user.username }, () => takeOver(reply.hijack().raw));
     },
   );

@@ -45,6 +45,16 @@ export interface BodyShare {
   free(): void;
 }
 
+/** The headers that announce the size of a request body. */
+export interface BodyHeaders {
+  readonly "content-length"?: string | undefined;
+  readonly "transfer-encoding"?: string | undefined;
+}
+
+/** The memory that a body can need: its announced length, or the limit if it announces none. */
+export const announcedBytes = (headers: BodyHeaders, maxBytes: number): number =>
+  headers["transfer-encoding"] === undefined ? Math.min(Number(headers["content-length"] ?? 0), maxBytes) : maxBytes;
+
 /**
  * Takes room for the whole body of a request before any of it is read: for servers whose bodies a library reads. It is free again when the
  * answer has ended.
@@ -54,17 +64,11 @@ export interface BodyShare {
  */
 export function takeRoom(
   room: BodyRoom,
-  request: {
-    readonly headers: {
-      readonly "content-length"?: string | undefined;
-      readonly "transfer-encoding"?: string | undefined;
-    };
-  },
+  request: { readonly headers: BodyHeaders },
   response: { once(event: "close", listener: () => void): unknown },
   maxBytes: number,
 ): boolean {
-  const { "content-length": length = 0, "transfer-encoding": encoding } = request.headers;
-  const bytes = encoding === undefined ? Math.min(Number(length), maxBytes) : maxBytes;
+  const bytes = announcedBytes(request.headers, maxBytes);
   const share = room.open();
   response.once("close", share.free);
   return bytes === 0 || share.grow(bytes);

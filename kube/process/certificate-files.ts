@@ -30,6 +30,19 @@ export async function readKeyPair(files: CertificateFiles): Promise<KeyPair> {
   return { cert, key, clientCa };
 }
 
+/**
+ * Reads a CA bundle. Returns undefined if the file is missing or empty, as cert-manager leaves it for public issuers.
+ * @throws Error when the file contains something other than a certificate
+ */
+export async function readOptionalCa(file: string): Promise<string | undefined> {
+  const pem = await readFile(file, "utf8").catch((error: NodeJS.ErrnoException) =>
+    error.code === "ENOENT" ? "" : Promise.reject(error),
+  );
+  if (pem.trim() === "") return undefined;
+  new X509Certificate(pem); // throws
+  return pem;
+}
+
 /** When the certificate expires, in milliseconds since the epoch. */
 export function expiryOf({ cert }: Pick<KeyPair, "cert">): number {
   return new X509Certificate(cert).validToDate.getTime();

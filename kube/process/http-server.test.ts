@@ -115,18 +115,24 @@ test("a body that says that it is too large is refused before it comes", async (
 });
 
 test("connections beyond the limit are closed at once, and idle ones make room for the next", async () => {
+  let busy = 0;
   const routes: Routes = {
     "GET /healthz": () => ({ status: 200, body: "ok" }),
-    "GET /never": () => new Promise(() => {}),
+    "GET /never": () => new Promise(() => busy++),
   };
   const server = await serve(routes, { connections: 3 });
   const ask = (path: string) => begin(server.port, `GET ${path} HTTP/1.1\r\nhost: a\r\n\r\n`);
-  const busy = ask("/never");
-  expect(await ask("/healthz").answered).toMatch(/^HTTP\/1\.1 200 /);
-  expect(await ask("/healthz").answered).toMatch(/^HTTP\/1\.1 200 /);
+  const occupy = async (count: number) => {
+    ask("/never");
+    await expect.poll(() => busy).toBe(count);
+  };
+  await occupy(1);
+  const silent = begin(server.port, "GET /");
+  for (let count = 0; count < 4; count++) expect(await ask("/healthz").answered).toMatch(/^HTTP\/1\.1 200 /);
+  expect(await silent.answered).toBe("closed");
+  await occupy(2);
+  await occupy(3);
   expect(await ask("/healthz").answered).toBe("closed");
-  await eventually("an idle one made room", async () => (await ask("/healthz").answered).startsWith("HTTP/1.1 200 "));
-  busy.socket.destroy();
 });
 
 test("an idle connection is kept for longer than an API server keeps its own", async () => {

@@ -5,7 +5,7 @@ import { clip } from "#api/text.ts";
 import type { Logger } from "#kube/ports.ts";
 import { contextOf, serving } from "#kube/process/server-life.ts";
 import { BodyRoom, type BodyShare } from "./body-room.ts";
-import { keepAliveMs, patience } from "./server-limits.ts";
+import { evictUnprotected, keepAliveMs, patience } from "./server-limits.ts";
 
 export interface HttpRequest {
   /** Without the query. */
@@ -52,7 +52,7 @@ export interface ServeOptions {
   readonly maxBodyBytes?: number;
   /** Room for the bodies of all requests under way in bytes; default twice the largest. Who finds none gets a 503. */
   readonly bodyRoomBytes?: number;
-  /** Connections at a time; default 200. More are closed at once. */
+  /** Connections at a time; default 200. Those without a complete request in progress are closed to make room. */
   readonly connections?: number;
 }
 
@@ -101,6 +101,7 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
       logger.info("a caller was turned away in the TLS handshake", { error: error.message });
   });
   const server: Server | TlsServer = secure ?? createServer(settings, listener);
+  const protect = evictUnprotected(server);
 
   async function answerTo(request: IncomingMessage, response: ServerResponse): Promise<HttpAnswer> {
     const path = (request.url ?? "/").split("?")[0] ?? "/";
@@ -114,6 +115,7 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
     const share = room.open();
     response.on("close", share.free);
     const body = await readBody(request, maxBodyBytes, share);
+    protect(response);
     return route({ path, body, signal: gone.signal });
   }
 

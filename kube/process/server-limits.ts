@@ -1,5 +1,6 @@
-import type { Server, ServerOptions } from "node:http";
+import type { Server, ServerOptions, ServerResponse } from "node:http";
 import type { Server as TlsServer } from "node:https";
+import type { Socket } from "node:net";
 import type { TlsOptions } from "node:tls";
 import type { Logger } from "#kube/ports.ts";
 
@@ -54,5 +55,47 @@ export function connectionsEnd(server: Server | TlsServer): () => void {
     server.closeIdleConnections();
     const late = setTimeout(() => server.closeAllConnections(), closeWithinMs);
     server.once("close", () => clearTimeout(late));
+  };
+}
+
+/** Keeps the connection of a request from being evicted until the response ends, or for good if the request upgrades it. */
+export type ProtectConnection = (response: ServerResponse) => void;
+
+/**
+ * Keeps one connection of `server.maxConnections` free, by closing the connection that has gone longest without a protected request.
+ * Otherwise anyone who can reach the port could lock all users out with connections that send nothing. For TCP servers only.
+ */
+export function evictUnprotected(server: Server | TlsServer): ProtectConnection {
+  const open = new Map<string, { readonly socket: Socket; requests: number }>();
+  /** Oldest first. */
+  const evictable = new Set<Socket>();
+  // A request has the TLS socket, and only the addresses link it to the TCP socket, which exists before the handshake.
+  const keyOf = ({ localAddress, remoteAddress, remotePort }: Socket) =>
+    `${localAddress} ${remoteAddress} ${remotePort}`;
+  server.on("connection", (socket: Socket) => {
+    const key = keyOf(socket);
+    open.set(key, { socket, requests: 0 });
+    socket.once("close", () => {
+      if (open.get(key)?.socket === socket) open.delete(key);
+      evictable.delete(socket);
+    });
+    const [oldest] = evictable;
+    if (oldest !== undefined && open.size >= server.maxConnections) {
+      evictable.delete(oldest);
+      open.delete(keyOf(oldest));
+      oldest.destroy();
+    }
+    evictable.add(socket);
+  });
+  return (response) => {
+    const connection = open.get(keyOf(response.req.socket));
+    if (connection === undefined) return;
+    connection.requests++;
+    evictable.delete(connection.socket);
+    response.once("close", () => {
+      // A response that closes unfinished was either upgraded or has lost its connection.
+      if (!response.writableEnded || connection.socket.destroyed) return;
+      if (--connection.requests === 0) evictable.add(connection.socket);
+    });
   };
 }

@@ -1,3 +1,4 @@
+import { bearerCheck } from "#apiserver/http/bearer.ts";
 import type { HttpListener, ListenOptions } from "#apiserver/http/listener.ts";
 import { listen } from "#apiserver/http/listener.ts";
 import type { HttpHandler } from "#apiserver/http/message.ts";
@@ -57,7 +58,8 @@ export function openState(
       storage: durable ?? createMemoryStorage(watchHistory),
       credentials,
 
-      async serve(handler, options) {
+      async serve(handler, { upgrades }) {
+        const options = { ...(upgrades && { upgrades }), authorized: bearerCheck(credentials.token) };
         const before = choice === "sqlite" ? readEndpoint(directory) : undefined;
         const http = await listenAt(before?.http, handler, options);
         const https = await listenAt(before?.https, handler, { ...options, tls: credentials }).catch(

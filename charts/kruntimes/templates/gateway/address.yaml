@@ -18,6 +18,10 @@ data:
   {{- with $ca }}
   ca.crt: {{ . | quote }}
   {{- end }}
+  {{- if and .Values.gateway.url (include "kruntimes.gateway.publishesCA" .) }}
+  # A proxy with a publicly trusted certificate may terminate TLS at that address.
+  trustSystemCAs: "true"
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -42,4 +46,32 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: kruntimes-gateway-address }
 subjects:
   - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated" }
+{{- if include "kruntimes.gateway.publishesCA" . }}
+{{- $name := include "kruntimes.componentName" (dict "root" . "component" "gateway") }}
+---
+# The gateway adds ca.crt to the ConfigMap and keeps it current.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: kruntimes-gateway-publish-ca
+  namespace: kube-public
+  labels:
+    {{- $labels | nindent 4 }}
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [kruntimes-gateway]
+    verbs: [patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: kruntimes-gateway-publish-ca
+  namespace: kube-public
+  labels:
+    {{- $labels | nindent 4 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: kruntimes-gateway-publish-ca }
+subjects:
+  - { kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace }} }
+{{- end }}
 {{- end }}

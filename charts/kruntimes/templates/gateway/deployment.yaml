@@ -1,5 +1,14 @@
 {{- if .Values.gateway.enabled }}
 {{- $args := list "--port=8443" "--probe-port=8080" "--tls-cert-file=/tls/tls.crt" "--tls-key-file=/tls/tls.key" (include "kruntimes.installationFlag" .) }}
+{{- if include "kruntimes.sessionsRequireCreate" . }}
+{{- $args = append $args "--sessions-require-create=true" }}
+{{- end }}
+{{- with .Values.gateway.allowedOrigins }}
+{{- $args = append $args (printf "--allowed-origins=%s" (join "," .)) }}
+{{- end }}
+{{- if include "kruntimes.gateway.publishesCA" . }}
+{{- $args = append $args "--publish-ca-file=/tls/ca.crt" }}
+{{- end }}
 {{- $ports := list (dict "name" "https" "containerPort" 8443) }}
 {{- $tls := dict "name" "tls" "secret" (dict "secretName" (include "kruntimes.gateway.tlsSecret" .)) }}
 {{- $mount := dict "name" "tls" "mountPath" "/tls" "readOnly" true }}

@@ -1,0 +1,67 @@
+import type { Cancel } from "#kube/ports.ts";
+import { announcedBytes, type BodyHeaders, BodyRoom } from "#kube/process/body-room.ts";
+import { Seats } from "#kube/process/seats.ts";
+import { failure, StatusError } from "#kube/transport.ts";
+
+/** The limits of one replica. One user can use at most half of `requests` and of `allBodiesBytes`. */
+export interface GatewayLimits {
+  /** The largest request body. */
+  readonly bodyBytes: number;
+  /** The total size of the bodies of all requests in progress. */
+  readonly allBodiesBytes: number;
+  /** Requests in progress, including those that wait. */
+  readonly requests: number;
+  readonly connections: number;
+}
+
+export const defaultLimits: GatewayLimits = {
+  bodyBytes: 1024 * 1024,
+  allBodiesBytes: 128 * 1024 * 1024,
+  requests: 1024,
+  // More than the requests and the 1,000 session connections together, so that a new caller can always connect.
+  connections: 2500,
+};
+
+/** Divides the request slots and the memory for request bodies among authenticated users. */
+export class RequestLimiter {
+  readonly #limits: GatewayLimits;
+  readonly #slots: Seats;
+  readonly #bodies: BodyRoom;
+  readonly #bodiesByUser = new Map<string, BodyRoom>();
+
+  constructor(limits: GatewayLimits) {
+    this.#limits = limits;
+    this.#slots = new Seats("requests", limits.requests, Math.ceil(limits.requests / 2));
+    this.#bodies = new BodyRoom(limits.allBodiesBytes);
+  }
+
+  get requests(): number {
+    return this.#slots.taken;
+  }
+
+  /**
+   * Reserves a slot and memory for the body.
+   * @returns a function that releases both
+   * @throws StatusError 429
+   */
+  admit(user: string, headers: BodyHeaders): Cancel {
+    const releaseSlot = this.#slots.take(user);
+    const bytes = announcedBytes(headers, this.#limits.bodyBytes);
+    if (bytes === 0) return releaseSlot;
+    const budget = this.#bodiesByUser.get(user) ?? new BodyRoom(this.#limits.allBodiesBytes / 2);
+    this.#bodiesByUser.set(user, budget);
+    const [ofUser, ofAll] = [budget.open(), this.#bodies.open()];
+    const release = () => {
+      releaseSlot();
+      ofUser.free();
+      ofAll.free();
+      if (this.#bodiesByUser.get(user)?.taken === 0) this.#bodiesByUser.delete(user);
+    };
+    const fitsShare = ofUser.grow(bytes);
+    if (fitsShare && ofAll.grow(bytes)) return release;
+    release();
+    const who = fitsShare ? "the gateway has" : "you have";
+    const message = `${who} too many large requests in progress; try again in a moment`;
+    throw new StatusError(failure(429, "TooManyRequests", message), 1000);
+  }
+}
