@@ -1,8 +1,11 @@
 import { openSession } from "#client/sessions/open.ts";
+import { aborted } from "../aborted.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster } from "../cluster/session.ts";
+import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type AddCommand, wholeNumber, withExamples } from "./command.ts";
+import { addMcpConfig } from "./mcp-config.ts";
 
 interface Flags extends ClusterFlags {
   readonly isolated?: true;
@@ -12,8 +15,6 @@ interface Flags extends ClusterFlags {
 
 /** A client that is gone without a word leaves nothing behind after this time. */
 const leaseTimeoutSeconds = 60;
-/** One that does nothing for so long has its sandbox closed; its next command opens another one. */
-const idleTimeoutSeconds = 3600;
 
 /** `krt mcp` */
 export const addMcp: AddCommand = (parent, env, end) => {
@@ -33,29 +34,36 @@ export const addMcp: AddCommand = (parent, env, end) => {
     )
     .action(async ({ runtime, http, isolated, ...flags }: Flags) => {
       await inCluster(flags, env, async (talk) => {
-        const { Sandbox } = await import("../mcp/sandbox.ts");
+        const { idleTimeoutSeconds, Sandbox } = await import("../mcp/sandbox.ts");
         const createSandbox = () =>
           new Sandbox(() =>
             openSession({ runtime, isolation: isolated && "Pod", leaseTimeoutSeconds, idleTimeoutSeconds }, talk),
           );
         if (http === undefined) {
-          const { serveStdio } = await import("../mcp/stdio.ts");
-          return serveStdio(env.version, createSandbox(), env.interrupted);
+          const { serveMcpStdio } = await import("../mcp/stdio.ts");
+          return serveMcpStdio(createSandbox(), env);
         }
         const { serveMcpHttp } = await import("../mcp/http.ts");
         const token = env.variables.KRT_MCP_TOKEN || env.random.uuid();
-        const server = await serveMcpHttp({ version: env.version, port: http, token, createSandbox });
+        const { version, clock, random } = env;
+        const server = await serveMcpHttp({ version, clock, random, port: http, token, createSandbox }).catch(
+          (cause: Error) => {
+            const advice = "Choose another port; --http 0 picks a free one.";
+            throw new CliError(`cannot listen on port ${http}: ${cause.message}`, { advice, cause });
+          },
+        );
         env.err.write(`serving ${server.url}\n`);
         if (!env.variables.KRT_MCP_TOKEN) env.err.write(`clients send the header Authorization: Bearer ${token}\n`);
-        if (!env.interrupted.aborted) {
-          await new Promise((resolve) => env.interrupted.addEventListener("abort", resolve, { once: true }));
-        }
+        env.err.write(`for a named sandbox, which protocol revision 2026-07-28 requires, use ${server.url}/NAME\n`);
+        await aborted(env.interrupted);
         await server.close();
       });
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(command), env, "mcp", [
+    ["Print the configuration for an MCP client", "mcp config --runtime python"],
     ["For a client that starts it", "mcp --runtime python"],
     ["For several clients", "mcp --http 8931"],
   ]);
+  addMcpConfig(command, env, end);
 };

@@ -1,84 +1,101 @@
-/** Adapter: MCP clients over HTTP on this machine, each with a sandbox of its own. */
-import { createHash, randomUUID, timingSafeEqual } from "node:crypto";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { StreamableHTTPServerTransport } from "@modelcontextprotocol/sdk/server/streamableHttp.js";
+/** Adapter: serves MCP over HTTP to the clients on this machine. */
+import { createHash, timingSafeEqual } from "node:crypto";
+import { createServer, type IncomingMessage } from "node:http";
+import { type NodeIncomingMessageLike, toNodeHandler } from "@modelcontextprotocol/node";
+import {
+  createMcpHandler,
+  isLegacyRequest,
+  localhostAllowedOrigins,
+  validateOriginHeader,
+} from "@modelcontextprotocol/server";
+import type { Random } from "#kube/ports.ts";
+import { errorResponse } from "./error-response.ts";
+import { type ClientServer, HttpSessions } from "./http-sessions.ts";
+import { NamedSandboxes } from "./named-sandboxes.ts";
 import type { Sandbox } from "./sandbox.ts";
-import { createMcpServer } from "./server.ts";
+import { createMcpServer, type McpServerDeps } from "./server.ts";
 
-/** Clients at a time; each may hold a session. */
-const mostClients = 32;
-
-const digest = (text: string) => createHash("sha256").update(text).digest();
-
-interface McpClient {
-  readonly transport: StreamableHTTPServerTransport;
-  readonly sandbox: Sandbox;
-  /** Requests under way; who is there mostly holds one open, for events. */
-  requests: number;
-}
-
-export interface McpHttpOptions {
-  readonly version: string;
-  /** 0 takes a free one. */
+export interface McpHttpOptions extends McpServerDeps {
+  readonly random: Random;
+  /** 0 picks a free port. */
   readonly port: number;
-  /** Whoever sends it as a bearer token may use sandboxes. */
+  /** The bearer token that clients must send. */
   readonly token: string;
   readonly createSandbox: () => Sandbox;
 }
 
 export interface McpHttpServer {
   readonly url: string;
-  /** Sends all clients away and closes their sandboxes. */
+  /** Disconnects all clients and closes their sandboxes. */
   close(): Promise<void>;
 }
 
-/** Serves `http://127.0.0.1:PORT/mcp`. Other programs of this machine reach it, and web pages try: so it wants a token. */
-export async function serveMcpHttp(options: McpHttpOptions): Promise<McpHttpServer> {
-  const wanted = digest(`Bearer ${options.token}`);
-  /** In the order of their last requests. */
-  const clients = new Map<string, McpClient>();
+const route = /^\/mcp(?:\/([\w.-]{1,63}))?$/;
+const notFound = "use /mcp or /mcp/NAME, where NAME has 1 to 63 letters, digits, dots, hyphens or underscores";
+const nameRequired =
+  "this protocol revision has no sessions, so the URL must name the sandbox: use /mcp/NAME with a name of your choice";
 
-  async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const refuse = (code: number, message: string) => {
-      response.writeHead(code, { "content-type": "application/json" });
-      response.end(JSON.stringify({ jsonrpc: "2.0", error: { code: -32_000, message }, id: null }));
-    };
-    if (!timingSafeEqual(digest(request.headers.authorization ?? ""), wanted)) return refuse(401, "the token is wrong");
-    if (request.url?.split("?")[0] !== "/mcp") return refuse(404, "the address ends with /mcp");
-    const id = request.headers["mcp-session-id"];
-    if (id !== undefined) {
-      const client = clients.get(String(id));
-      if (client === undefined) return refuse(404, "this client is not known any more");
-      clients.delete(String(id));
-      clients.set(String(id), client);
-      client.requests++;
-      response.once("close", () => client.requests--);
-      return client.transport.handleRequest(request, response);
-    }
-    if (clients.size >= mostClients) {
-      // The protocol lets a client leave without saying so.
-      const silent = clients.values().find(({ requests }) => requests === 0);
-      if (silent === undefined) return refuse(503, `${mostClients} clients are here already`);
-      await silent.transport.close();
-    }
+const digest = (text: string) => createHash("sha256").update(text).digest();
+
+/** Other programs on this machine can reach the port, and web pages can try to. */
+function denial({ headers }: IncomingMessage, token: string): Response | undefined {
+  if (!validateOriginHeader(headers.origin, localhostAllowedOrigins()).ok) {
+    return errorResponse(403, `the origin ${headers.origin} is not allowed; only localhost is`);
+  }
+  if (timingSafeEqual(digest(headers.authorization ?? ""), digest(`Bearer ${token}`))) return undefined;
+  return errorResponse(401, "the token is missing or wrong; send the header Authorization: Bearer TOKEN");
+}
+
+/**
+ * Serves `/mcp`, where each protocol session has a separate sandbox, and `/mcp/NAME`, where the name selects the sandbox.
+ *
+ * Revision 2026-07-28 has no sessions, so its requests need the name. At `/mcp` they get an error, and a client that also supports an
+ * earlier revision falls back to it. Serving them there would make unrelated clients share one sandbox.
+ */
+export async function serveMcpHttp(options: McpHttpOptions): Promise<McpHttpServer> {
+  const sessions = new HttpSessions(options.random);
+  const named = new NamedSandboxes(options.createSandbox, options.clock);
+  const stateless = createMcpHandler(
+    ({ requestInfo }) => {
+      const name = requestInfo && route.exec(new URL(requestInfo.url).pathname)?.[1];
+      if (name === undefined) throw new Error(nameRequired);
+      return createMcpServer(named.get(name), options);
+    },
+    // A stream has keep-alive comments, without which HTTP clients time out during a long command.
+    { legacy: "reject", responseMode: "sse" },
+  );
+
+  function clientServer(name: string | undefined): ClientServer {
+    if (name !== undefined) return { server: createMcpServer(named.get(name), options), release: async () => {} };
     const sandbox = options.createSandbox();
-    const transport = new StreamableHTTPServerTransport({
-      sessionIdGenerator: randomUUID,
-      onsessioninitialized: (made) => void clients.set(made, { transport, sandbox, requests: 0 }),
-    });
-    transport.onclose = () => {
-      clients.delete(transport.sessionId ?? "");
-      void sandbox.close().catch(() => {}); // its lease ends it
-    };
-    // The types of the package are not written for exact optional properties.
-    await createMcpServer(options.version, sandbox).connect(
-      transport as Parameters<ReturnType<typeof createMcpServer>["connect"]>[0],
-    );
-    await transport.handleRequest(request, response);
+    return { server: createMcpServer(sandbox, options), release: () => sandbox.close() };
   }
 
-  const server = createServer((request, response) => {
-    answer(request, response).catch(() => response.destroy());
+  async function answer(request: Request, finished: Promise<void>): Promise<Response> {
+    const [path, name] = route.exec(new URL(request.url).pathname) ?? [];
+    if (path === undefined) return errorResponse(404, notFound);
+    if (name !== undefined && request.method === "DELETE" && !request.headers.has("mcp-session-id")) {
+      await named.close(name);
+      return new Response(null, { status: 204 });
+    }
+    if (await isLegacyRequest(request)) return sessions.fetch(request, finished, () => clientServer(name));
+    return name === undefined ? errorResponse(400, nameRequired) : stateless.fetch(request);
+  }
+
+  const server = createServer(async (incoming, outgoing) => {
+    try {
+      // Checked before the body is read.
+      const denied = denial(incoming, options.token);
+      if (denied !== undefined) {
+        return void outgoing.writeHead(denied.status, Object.fromEntries(denied.headers)).end(await denied.text());
+      }
+      const finished = new Promise<void>((resolve) => outgoing.once("close", resolve));
+      const handle = toNodeHandler({ fetch: (request) => answer(request, finished) });
+      // The package's types are not written for exactOptionalPropertyTypes.
+      await handle(incoming as NodeIncomingMessageLike, outgoing);
+    } catch {
+      outgoing.destroy();
+    }
   });
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
@@ -89,11 +106,9 @@ export async function serveMcpHttp(options: McpHttpOptions): Promise<McpHttpServ
   return {
     url: `http://127.0.0.1:${port}/mcp`,
     async close() {
-      const all = [...clients.values()];
-      await Promise.all(all.map(({ transport }) => transport.close()));
-      await Promise.all(all.map(({ sandbox }) => sandbox.close().catch(() => {})));
+      const closed = new Promise((resolve) => server.close(resolve));
       server.closeAllConnections();
-      await new Promise((resolve) => server.close(resolve));
+      await Promise.all([stateless.close(), sessions.closeAll(), named.closeAll(), closed]);
     },
   };
 }

@@ -2,6 +2,12 @@ import { SessionEndedError } from "#client/sessions/errors.ts";
 import type { Session } from "#client/sessions/session.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
 
+/** A sandbox that is unused for this long is closed. The next tool call opens a new one. */
+export const idleTimeoutSeconds = 3600;
+
+/** What the tools need from a sandbox. */
+export type SandboxAccess = Pick<Sandbox, "use">;
+
 /** The session of one MCP client: opened by the first who needs it, anew when it has ended, closed with the client. */
 export class Sandbox {
   readonly #open: () => Promise<Session>;

@@ -1,45 +1,74 @@
-import { McpServer } from "@modelcontextprotocol/sdk/server/mcp.js";
+import { McpServer, type ServerContext } from "@modelcontextprotocol/server";
 import { z } from "zod";
-import type { Sandbox } from "./sandbox.ts";
+import type { Session } from "#client/sessions/session.ts";
+import type { Clock } from "#kube/ports.ts";
+import { reportProgress } from "./progress.ts";
+import { maxPageBytes, readForModel } from "./read-file.ts";
+import type { SandboxAccess } from "./sandbox.ts";
 
-/** Characters of one stream or file that a model gets at once; the middle of more is left out. */
-const mostText = 50_000;
-
-function short(text: string): string {
-  if (text.length <= mostText) return text;
-  const half = mostText / 2;
-  return `${text.slice(0, half)}\n... ${text.length - mostText} characters left out ...\n${text.slice(-half)}`;
+export interface McpServerDeps {
+  readonly version: string;
+  readonly clock: Clock;
 }
 
-const told = (text: string, isError = false) => ({ content: [{ type: "text" as const, text }], isError });
+/** The most characters of one output stream that a model gets. The middle of longer output is omitted. */
+const maxOutputLength = 50_000;
+
+function short(text: string): string {
+  if (text.length <= maxOutputLength) return text;
+  const half = maxOutputLength / 2;
+  // A cut can split a surrogate pair, and strict JSON parsers reject half of one.
+  return `${text.slice(0, half)}\n... ${text.length - maxOutputLength} characters left out ...\n${text.slice(-half)}`.toWellFormed();
+}
+
+const textResult = (text: string, isError = false) => ({ content: [{ type: "text" as const, text }], isError });
 
 /** The tools of a sandbox for language-model agents. An error of a tool is an answer that the model reads. */
-export function createMcpServer(version: string, sandbox: Sandbox): McpServer {
+export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpServerDeps): McpServer {
   const server = new McpServer(
     { name: "kruntimes", version },
-    { instructions: "A sandbox with a shell. Files stay between commands, and are gone when the client leaves." },
+    {
+      instructions: "A sandbox with a shell. Files stay between commands, and are deleted when the sandbox is closed.",
+    },
   );
+
+  /** Runs the work of a tool call in the session, and reports its progress to the client. */
+  async function use<T>(context: ServerContext, activity: string, work: (session: Session) => Promise<T>): Promise<T> {
+    let status = "opening the sandbox";
+    const stopProgress = reportProgress(context, clock, () => status);
+    try {
+      return await sandbox.use((session) => {
+        status = activity;
+        return work(session);
+      });
+    } finally {
+      stopProgress();
+    }
+  }
+
   const path = z.string().describe("relative to the directory of the sandbox");
   server.registerTool(
     "run_command",
     {
       title: "Run a command",
       description: "Runs a text in the shell of the sandbox, and gives exit code, standard output and standard error.",
-      inputSchema: {
+      inputSchema: z.object({
         command: z.string().min(1),
         directory: path.optional(),
         input: z.string().optional().describe("standard input"),
         timeoutSeconds: z.number().positive().max(86_400).optional(),
-      },
+      }),
     },
-    async ({ command, directory, input, timeoutSeconds }, { signal }) => {
+    async ({ command, directory, input, timeoutSeconds }, context) => {
       const timeoutMs = timeoutSeconds === undefined ? undefined : Math.ceil(timeoutSeconds * 1000);
-      const options = { directory, input, timeoutMs, signal };
-      const { exitCode, stdout, stderr, message } = await sandbox.use((session) => session.exec(command, options));
+      const options = { directory, input, timeoutMs, signal: context.mcpReq.signal };
+      const { exitCode, stdout, stderr, message } = await use(context, "running the command", (session) =>
+        session.exec(command, options),
+      );
       const parts = [`exit code ${exitCode}${message === undefined ? "" : `: ${message}`}`];
       if (stdout !== "") parts.push(`standard output:\n${short(stdout)}`);
       if (stderr !== "") parts.push(`standard error:\n${short(stderr)}`);
-      return told(parts.join("\n"), exitCode !== 0);
+      return textResult(parts.join("\n"), exitCode !== 0);
     },
   );
   server.registerTool(
@@ -47,38 +76,45 @@ export function createMcpServer(version: string, sandbox: Sandbox): McpServer {
     {
       title: "Write a file",
       description: "Writes a text file, with its directories.",
-      inputSchema: { path, content: z.string(), append: z.boolean().optional().describe("add it to what is there") },
+      inputSchema: z.object({
+        path,
+        content: z.string(),
+        append: z.boolean().optional().describe("add it to what is there"),
+      }),
     },
-    async ({ path: file, content, append = false }) => {
-      await sandbox.use((session) => session.writeFile(file, content, { append }));
-      return told(`wrote ${file}`);
+    async ({ path: file, content, append = false }, context) => {
+      await use(context, "writing the file", (session) => session.writeFile(file, content, { append }));
+      return textResult(`wrote ${file}`);
     },
   );
   server.registerTool(
     "read_file",
     {
       title: "Read a file",
-      description: `Reads a text file; of one with more than ${mostText} bytes, the part from offset on.`,
-      inputSchema: { path, offset: z.number().int().min(0).optional().describe("in bytes") },
+      description:
+        `Reads a file. Returns up to ${maxPageBytes} bytes of text, or a PNG, JPEG, GIF or WebP file as an image. ` +
+        "For any other binary file, returns its type and size.",
+      inputSchema: z.object({
+        path,
+        offset: z.number().int().min(0).optional().describe("where to start reading a text file, in bytes"),
+      }),
       annotations: { readOnlyHint: true },
     },
-    async ({ path: file, offset = 0 }) => {
-      const range = { offset, length: mostText + 1 };
-      const bytes = Buffer.concat(await sandbox.use((session) => Array.fromAsync(session.readStream(file, range))));
-      const rest = bytes.length > mostText ? `\n... it goes on at offset ${offset + mostText}` : "";
-      return told(bytes.toString("utf8", 0, mostText) + rest);
-    },
+    async ({ path: file, offset = 0 }, context) => ({
+      content: [await use(context, "reading the file", (session) => readForModel(session, file, offset))],
+      isError: false,
+    }),
   );
   server.registerTool(
     "list_files",
     {
       title: "List files",
       description: "Lists a directory.",
-      inputSchema: { path: path.optional() },
+      inputSchema: z.object({ path: path.optional() }),
       annotations: { readOnlyHint: true },
     },
-    async ({ path: directory = "." }) => {
-      const lines = await sandbox.use(async (session) => {
+    async ({ path: directory = "." }, context) => {
+      const lines = await use(context, "listing the files", async (session) => {
         const all: string[] = [];
         for await (const { name, kind, sizeBytes } of session.listFiles(directory)) {
           all.push(kind === "Directory" ? `${name}/` : `${name} (${sizeBytes} bytes)`);
@@ -86,7 +122,7 @@ export function createMcpServer(version: string, sandbox: Sandbox): McpServer {
         }
         return all;
       });
-      return told(lines.length === 0 ? "no files" : lines.join("\n"));
+      return textResult(lines.length === 0 ? "no files" : lines.join("\n"));
     },
   );
   return server;

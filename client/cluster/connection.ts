@@ -104,7 +104,7 @@ export function openConnection(choice: ClusterChoice, around: Surroundings): Con
 }
 
 function accessOf({ kubeconfig, context }: ClusterChoice, around: Surroundings): ClusterAccess {
-  const files = filesOf(kubeconfig, around);
+  const files = kubeconfigFiles(kubeconfig, around);
   if (files.length === 0) return accessInPod({ context }, around);
   try {
     return loadClusterAccess({ file: files, context }, around.env);
@@ -138,7 +138,7 @@ function accessInPod({ context }: ClusterChoice, { env, tokenDirectory, option }
 
 /** Names of the contexts of all kubeconfig files that count. */
 export function contextNames(file: string | undefined): readonly string[] {
-  return filesOf(file, surroundings()).flatMap((one) => {
+  return kubeconfigFiles(file, surroundings()).flatMap((one) => {
     try {
       return [...readKubeconfig([one]).contexts.keys()];
     } catch {
@@ -153,7 +153,10 @@ export function contextNames(file: string | undefined): readonly string[] {
  *
  * @throws NoClusterError when there is none: the library would fall back to localhost:8080 in silence, which is nobody's
  */
-function filesOf(file: string | undefined, { env, home, tokenDirectory, option }: Surroundings): readonly string[] {
+export function kubeconfigFiles(
+  file: string | undefined,
+  { env, home, tokenDirectory, option }: Surroundings,
+): readonly string[] {
   const named = file === undefined ? [...new Set((env.KUBECONFIG ?? "").split(delimiter).filter(Boolean))] : [file];
   // Of several files those that are missing are skipped, as kubectl does; with none of them there is nothing to talk to.
   const there = named.filter((one) => existsSync(one));

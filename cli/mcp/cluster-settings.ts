@@ -1,0 +1,51 @@
+import { delimiter, isAbsolute, resolve } from "node:path";
+import { kubeconfigFiles, surroundings } from "#client/cluster/connection.ts";
+import { text } from "#kube/kubeconfig/merge.ts";
+import { readKubeconfig } from "#kube/kubeconfig.ts";
+import type { ClusterFlags } from "../cluster/options.ts";
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+export interface ClusterSettings {
+  readonly args: readonly string[];
+  readonly env: Variables;
+  /** What the user may have to add. Variables that can hold a secret are never copied. */
+  readonly notes: readonly string[];
+}
+
+const proxyVariables = ["HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy"];
+
+/**
+ * The arguments and variables with which another `krt` process selects the same cluster as this one, even if it starts in another
+ * directory, with an empty environment, or after the current context has changed.
+ */
+export function clusterSettings(flags: ClusterFlags, variables: Variables): ClusterSettings {
+  const files = kubeconfigFiles(flags.kubeconfig, { ...surroundings(), env: variables }).map((file) => resolve(file));
+  const [first, ...others] = files;
+  if (first === undefined) {
+    const { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT } = variables;
+    return { args: [], env: { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT }, notes: [] };
+  }
+  const config = readKubeconfig(files);
+  const context = flags.context ?? config.currentContext ?? "";
+  const user = config.users.get(text(config.contexts.get(context)?.fields.user) ?? "");
+  const hasPlugin = user?.fields.exec !== undefined;
+  const proxy = proxyVariables.find((name) => variables[name]);
+  const notes: string[] = [];
+  if (hasPlugin) {
+    notes.push(
+      `context ${context} uses a credential plugin; add the variables that it needs, such as AWS_PROFILE, to "env"`,
+    );
+  }
+  if (proxy !== undefined) notes.push(`${proxy} is set; add it and NO_PROXY to "env" if the cluster needs the proxy`);
+  return {
+    args: [...(others.length === 0 ? ["--kubeconfig", first] : []), "--context", context],
+    env: {
+      // The flag takes only one file.
+      ...(others.length > 0 && { KUBECONFIG: files.join(delimiter) }),
+      // Desktop applications have a minimal PATH. A relative entry would run programs from whichever project the client has open.
+      ...(hasPlugin && { PATH: variables.PATH?.split(delimiter).filter(isAbsolute).join(delimiter) }),
+    },
+    notes,
+  };
+}
