@@ -1,6 +1,5 @@
 /** `--secret` and `--secret-file` of `krt local run`. */
 
-import { parseEnv } from "node:util";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import { runtimes } from "#api/resources.ts";
@@ -10,6 +9,7 @@ import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import { readScript } from "../manifests/read.ts";
+import { parseEnvFile } from "./env-file.ts";
 
 export interface SecretFlags {
   readonly secret?: readonly string[] | undefined;
@@ -21,8 +21,8 @@ export async function readSecrets(
   { secret = [], secretFile }: SecretFlags,
   env: Environment,
 ): Promise<Map<string, string>> {
-  const filed = secretFile === undefined ? {} : parseEnv(await readScript(secretFile, env.files));
-  const given = [...Object.entries(filed), ...secret.map((name) => [name, env.variables[name]] as const)];
+  const filed = secretFile === undefined ? [] : parseEnvFile(secretFile, await readScript(secretFile, env.files));
+  const given = [...filed, ...secret.map((name) => [name, env.variables[name]] as const)];
   return new Map(
     given.map(([name, value]) => {
       const key = secretNamedBy(`secrets.${name}`)?.key;
