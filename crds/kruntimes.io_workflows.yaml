@@ -457,6 +457,30 @@ spec:
                   description: The last time of `on.schedule` for which a run was started.
                   type: string
                   format: date-time
+                schedules:
+                  description: The entries of `on.schedule` that the controller has observed.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - cron
+                      - hash
+                      - since
+                    properties:
+                      cron:
+                        description: The cron line of the entry.
+                        type: string
+                        maxLength: 256
+                      hash:
+                        description: Hash of the whole entry, which changes when you edit the entry.
+                        type: string
+                        maxLength: 64
+                      since:
+                        description: When the entry was added or last edited. Only later times start a run.
+                        type: string
+                        format: date-time
                 conditions:
                   description: Conditions for waiting and trouble.
                   type: array

@@ -44,11 +44,24 @@ export const ActionSpec = Type.Object(
 );
 export type ActionSpec = Static<typeof ActionSpec>;
 
+const ObservedSchedule = Type.Object({
+  cron: Type.String({ description: "The cron line of the entry.", maxLength: 256 }),
+  hash: Type.String({ description: "Hash of the whole entry, which changes when you edit the entry.", maxLength: 64 }),
+  since: Time("When the entry was added or last edited. Only later times start a run."),
+});
+export type ObservedSchedule = Static<typeof ObservedSchedule>;
+
 export const WorkflowStatus = Type.Object(
   {
     observedGeneration: ObservedGeneration(),
     jobs: Type.Optional(Type.Integer({ description: "Number of jobs.", minimum: 0 })),
     lastScheduleTime: Type.Optional(Time("The last time of `on.schedule` for which a run was started.")),
+    schedules: Type.Optional(
+      AtomicList(ObservedSchedule, {
+        description: "The entries of `on.schedule` that the controller has observed.",
+        maxItems: 16,
+      }),
+    ),
     conditions: Type.Optional(Conditions()),
   },
   { description: "Whether it compiles." },

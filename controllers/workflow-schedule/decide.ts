@@ -9,6 +9,7 @@ import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
 import { dueTime } from "#workflows/schedule.ts";
+import { findObserved } from "./observed.ts";
 
 export interface Decision {
   /** Beyond the history, or replaced. */
@@ -19,11 +20,12 @@ export interface Decision {
 
 /** @param runs all of the Workflow */
 export function decide(
-  { metadata, status }: Workflow,
+  workflow: Workflow,
   [index, entry]: [number, Schedule],
   runs: readonly WorkflowRun[],
   now: number,
 ): Decision {
+  const { metadata, status } = workflow;
   const { concurrencyPolicy, successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1, inputs } = entry;
   const created = (run: WorkflowRun) => parseTime(run.metadata.creationTimestamp) ?? 0;
   const own = runs
@@ -31,7 +33,8 @@ export function decide(
     .sort((a, b) => created(b) - created(a));
   const beyond = (phase: string, limit: number) => own.filter((run) => run.status?.phase === phase).slice(limit);
   const remove = [...beyond("Succeeded", successfulJobsHistoryLimit), ...beyond("Failed", failedJobsHistoryLimit)];
-  const time = dueTime(entry, parseTime(status?.lastScheduleTime ?? metadata.creationTimestamp) ?? now, now);
+  const since = parseTime(findObserved(workflow, entry)?.since ?? metadata.creationTimestamp) ?? now;
+  const time = dueTime(entry, Math.max(since, parseTime(status?.lastScheduleTime) ?? 0), now);
   if (time === undefined || entry.suspend) return { remove };
   const name = scheduledRunName(metadata.name, index, time);
   const active = own.filter((run) => !hasEnded(run.status?.phase) && run.metadata.name !== name);

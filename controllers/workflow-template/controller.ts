@@ -1,12 +1,15 @@
 import { setCondition } from "#api/conditions.ts";
-import type { Action, ActionStatus, Workflow, WorkflowStatus } from "#api/kinds/workflow.ts";
+import { jsonEqual } from "#api/json.ts";
+import type { Action, ActionStatus, ObservedSchedule, Workflow, WorkflowStatus } from "#api/kinds/workflow.ts";
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { actions, workflows } from "#api/resources.ts";
 import type { Work } from "#api/work.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
+import { observeSchedules, scheduleEditTime } from "#controllers/workflow-schedule/observed.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { inSlices } from "#kube/in-slices.ts";
 import type { Informer } from "#kube/informer.ts";
+import { orNothing } from "#kube/or-nothing.ts";
 import { done, type Outcome } from "#kube/outcome.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
@@ -22,6 +25,7 @@ export function templateStatus(
   object: Workflow | Action,
   verdict: Verdict,
   now: number,
+  schedules: readonly ObservedSchedule[] = [],
 ): WorkflowStatus | ActionStatus | undefined {
   const observedGeneration = object.metadata.generation ?? 0;
   const says = verdict.ok
@@ -29,10 +33,18 @@ export function templateStatus(
     : ({ status: "False", reason: "Invalid", message: formatErrors(verdict.errors) } as const);
   const old = object.status?.conditions ?? [];
   const conditions = setCondition(old, { type: "Valid", ...says, observedGeneration }, now);
-  if (conditions === old && object.status?.observedGeneration === observedGeneration) return undefined;
+  const { schedules: oldSchedules = [], ...status }: WorkflowStatus & ActionStatus = object.status ?? {};
+  if (conditions === old && status.observedGeneration === observedGeneration && jsonEqual(schedules, oldSchedules))
+    return undefined;
   const size =
     "jobs" in object.spec ? { jobs: Object.keys(object.spec.jobs).length } : { steps: object.spec.steps.length };
-  return { ...object.status, observedGeneration, ...size, conditions: [...conditions] };
+  return {
+    ...status,
+    observedGeneration,
+    ...size,
+    ...(schedules.length > 0 && { schedules: [...schedules] }),
+    conditions: [...conditions],
+  };
 }
 
 /**
@@ -82,11 +94,24 @@ export function createWorkflowTemplate(deps: ControllerDeps, informers: Informer
     const [kind, ...rest] = key.split("/");
     const name = rest.join("/");
     if (kind === "workflow") {
-      return judge(workflows, informers.workflows, informers.workflows.get(name), ({ metadata, spec }) =>
-        compilingWorkflow(spec, { path: "spec", templates: templatesOf(metadata.namespace) }),
+      const workflow = informers.workflows.get(name);
+      // These are written together with the condition, so a schedule is never in force before its edit time is stored.
+      const schedules = workflow && (await observeSchedules(workflow, () => editTimeOf(workflow)));
+      return judge(
+        workflows,
+        informers.workflows,
+        workflow,
+        ({ metadata, spec }) => compilingWorkflow(spec, { path: "spec", templates: templatesOf(metadata.namespace) }),
+        schedules,
       );
     }
     return judge(actions, informers.actions, informers.actions.get(name), ({ spec }) => compilingAction(spec));
+  }
+
+  /** Reads the Workflow from the API server, because caches drop `managedFields`. */
+  async function editTimeOf(workflow: Workflow): Promise<number> {
+    const now = deps.clock.now();
+    return scheduleEditTime((await orNothing(deps.client.of(workflows).get(workflow.metadata))) ?? workflow, now);
   }
 
   async function judge<T extends (Workflow | Action) & KubeObject>(
@@ -94,9 +119,10 @@ export function createWorkflowTemplate(deps: ControllerDeps, informers: Informer
     informer: Informer<T>,
     object: T | undefined,
     compile: (object: T) => Work<Verdict>,
+    schedules?: readonly ObservedSchedule[],
   ): Promise<Outcome> {
     if (object === undefined || object.metadata.deletionTimestamp !== undefined) return done;
-    const status = templateStatus(object, await inSlices(compile(object), deps.clock), deps.clock.now());
+    const status = templateStatus(object, await inSlices(compile(object), deps.clock), deps.clock.now(), schedules);
     if (status === undefined) return done;
     try {
       const written = await deps.client.of(resource).update({ ...object, status }, "status");
