@@ -1,6 +1,6 @@
 /** The times of `on.schedule`; milliseconds since the epoch. */
-import { Cron } from "croner";
 import { invalid } from "#api/validation/rule.ts";
+import { cronProblem, parseCron } from "./cron.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { type InputPlan, inputValues } from "./inputs.ts";
 import type { Schedule } from "./plain/triggers.ts";
@@ -9,9 +9,7 @@ const minute = 60_000;
 
 /** The first time after that one; undefined when none comes. @throws when {@link scheduleErrors} has some */
 export function nextTime({ cron, timezone = "UTC", timeZone = timezone }: Schedule, after: number): number | undefined {
-  // With a colon the library would read a date.
-  if (cron.includes(":")) throw new RangeError("it has a colon");
-  const times = new Cron(cron, { timezone: timeZone, mode: "5-part" });
+  const times = parseCron(cron, timeZone);
   // In the hour that comes twice in autumn it answers with times of the first one.
   for (let from = after; ; from += minute) {
     const next = times.nextRun(new Date(from))?.getTime();
@@ -33,30 +31,29 @@ export function dueTime(schedule: Schedule, since: number, now: number): number 
   return due;
 }
 
+/** Checks the cron line and the time zone of an entry. */
+export function timeErrors(schedule: Schedule, path: string): readonly FieldError[] {
+  const problem = cronProblem(schedule.cron);
+  if (problem !== undefined) return [invalid(under(path, "cron"), problem.message, problem.advice)];
+  try {
+    nextTime(schedule, 0);
+    return [];
+  } catch {
+    const key = schedule.timeZone === undefined ? "timezone" : "timeZone";
+    return [
+      invalid(under(path, key), `unknown time zone "${schedule[key]}"`, "Use an IANA name such as Europe/Berlin."),
+    ];
+  }
+}
+
 /** What keeps an entry from ever starting a run. */
 export function scheduleErrors(
   schedule: Schedule,
   inputs: ReadonlyMap<string, InputPlan>,
   path: string,
 ): readonly FieldError[] {
-  const comes = (tried: Schedule) => {
-    try {
-      return nextTime(tried, 0) !== undefined;
-    } catch {
-      return false;
-    }
-  };
-  if (!comes({ cron: schedule.cron })) {
-    return [
-      invalid(
-        under(path, "cron"),
-        "this time never comes",
-        "Write minute, hour, day, month and weekday, e.g. 30 5 * * 1-5.",
-      ),
-    ];
-  }
-  if (!comes(schedule))
-    return [invalid(under(path, "timeZone"), "there is no such time zone", "Write a name like Europe/Berlin.")];
+  const errors = timeErrors(schedule, path);
+  if (errors.length > 0) return errors;
   const values = inputValues(inputs, schedule.inputs ?? {}, "the Workflow", under(path, "inputs"));
   return values.ok ? [] : values.errors;
 }

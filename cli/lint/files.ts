@@ -22,7 +22,10 @@ export async function lintFiles(
   namespace: string | undefined,
   { files, clock, random }: Pick<Environment, "files" | "clock" | "random">,
 ): Promise<Linted> {
-  const { manifests, problems, warnings } = await parseFiles(paths, namespace, files);
+  const { manifests, problems, warnings } = await parseFiles(paths, namespace, files, "default", {
+    secrets: [],
+    isLint: true,
+  });
   const broken = [
     ...problems.map((problem): Finding => ({ ...problem, severity: "error" })),
     ...warnings.map((problem): Finding => ({ ...problem, severity: "warning" })),

@@ -26,7 +26,7 @@ import { isThisMachine, machineObjects, runnerHere } from "./this-machine.ts";
  * Where the jobs are to run: on this machine, with secrets of these names, or on the Runtimes of a cluster that have the names of the labels.
  * What is `kept` runs there some other day, on the commit that is the newest then.
  */
-export type Machines = { readonly secrets: readonly string[] } | "cluster" | "kept";
+export type Machines = { readonly secrets: readonly string[]; readonly isLint?: boolean } | "cluster" | "kept";
 
 export interface GithubFile {
   readonly manifests: readonly Manifest[];
@@ -207,6 +207,7 @@ function surroundings(
   return {
     github,
     isLocal: true,
+    isLint: machines.isLint === true,
     runner: runnerHere(directory),
     hasSecret: (name) => machines.secrets.includes(name),
     runtimeOf: (label) => (isThisMachine(label) ? "this-machine" : undefined),

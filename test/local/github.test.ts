@@ -153,7 +153,7 @@ test.each([
 });
 
 test("a value that looks like a place for a variable of the runner stays text", async () => {
-  const title = "@krt-var:HOME@ @krt-var:x[$(touch ran)]@ @krt-hash:*@";
+  const title = "@krt-var:RUNNER_TEMP@ @krt-var:HOME@ @krt-var:x[$(touch ran)]@ @krt-hash:*@";
   const job = `
     steps:
       - run: echo "\${{ inputs.title }}"; test ! -e ran; test -d "\${{ runner.temp }}"

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { asExpression, markersIn, type Names, translateCondition, translateText } from "./expressions.ts";
+import { asExpression, type Names, translateCondition, translateText } from "./expressions.ts";
+import { markerExpression, markersIn } from "./markers.ts";
 
 /** Names that show what they were asked. */
 const names: Names = {
@@ -25,9 +26,9 @@ test.each<[source: string, inText: string, inCondition?: string]>([
   ["vars.a, inputs.b, matrix.c, matrix.absent", "<vars a>, <inputs b>, matrix.c, ''"],
   ["runner.OS, runner.other", "'Linux', ''"],
   ["env.FIXED, env.V", "env.FIXED, <var V>"],
-  ["env.V", "'@krt-var:V@'", "<var V>"],
-  ["runner.temp", "'@krt-var:RUNNER_TEMP@'", "<var RUNNER_TEMP>"],
-  ["hashFiles('a', '!b''s')", "'@krt-hash:a|!b''s@'", "<hash a|!b's>"],
+  ["env.V", markerExpression("var", "V"), "<var V>"],
+  ["runner.temp", markerExpression("var", "RUNNER_TEMP"), "<var RUNNER_TEMP>"],
+  ["hashFiles('a', '!b''s')", markerExpression("hash", "a|!b's"), "<hash a|!b's>"],
   ["hashFiles('@a')", "<hash @a>"],
   ["!hashFiles('a')", "!<hash a>"],
   ["hashFiles('a') != ''", "<hash a> != ''"],
@@ -68,12 +69,13 @@ test.each([
 ])("the text %s as one expression", (text, expected) => expect(asExpression(text)).toBe(expected));
 
 test("the markers of a spec are found once each, as the shell will see them", () => {
-  expect(markersIn([{ a: "@krt-var:V_1@ @krt-var:1@" }, `@krt-var:V_1@ @krt-hash:"b''s"@`])).toEqual([
-    "@krt-var:V_1@",
-    `@krt-hash:"b's"@`,
-  ]);
+  const [valid, invalid] = [markerExpression("var", "V_1"), markerExpression("var", "1")];
+  const spec = [{ a: `${valid} ${invalid} @krt-var:PLAIN@` }, `${valid} ${markerExpression("hash", `"b's"`)}`];
+  expect(markersIn(spec)).toEqual(["var:V_1", `hash:"b's"`]);
 });
 
 test("hashFiles is alone in its expression also with blanks around it", () => {
-  expect(translateText("${{   hashFiles('a')   }}", names)).toBe("${{ '@krt-hash:a@' }}");
+  expect(translateText("${{   hashFiles('a')   }}", names)).toBe(
+    "${{ format('@krt-{0}{0}-{1}@', run.uid, 'hash:a') }}",
+  );
 });

@@ -1,4 +1,5 @@
 /** Expressions of GitHub Actions in our words. */
+import { markerExpression } from "./markers.ts";
 
 /** Where an expression stands: a text that a step of the job gets, or one that is looked at before, or when all steps are over. */
 export type Place = "condition" | "text" | "output";
@@ -50,23 +51,11 @@ const places: Readonly<Record<string, string>> = {
   "runner.workspace": "RUNNER_WORKSPACE",
 };
 
-/** Stands in a value for a variable of the step; the file of shell.ts fills it in. */
-export const marker = (kind: "var" | "hash", name: string): string => `@krt-${kind}:${name}@`;
-
-/** Whether a value has a part that only the machine of the job knows. */
-export const hasMarker = (value: string): boolean => value.includes("@krt-");
-
 /** A value as text of a script. The paths of the runner are one word; other variables as many as they have, as on GitHub. */
 export const withVariables = (value: string): string =>
   value.replace(/@krt-var:(\w+)@/g, (_, name: string) =>
     Object.values(places).includes(name) ? `"\${${name}}"` : `\${${name}}`,
   );
-
-/** The markers that were written into parts of a spec. Only these are filled in, and none that a value brings along. */
-export function markersIn(written: unknown): string[] {
-  const found = new Set(JSON.stringify(written).match(/@krt-(?:var:[A-Za-z_]\w*|hash:(?:[^@"\\]|\\.)*)@/g));
-  return [...found].map((text) => String(JSON.parse(`"${text}"`)).replaceAll("''", "'"));
-}
 
 const quoted = (text: string) => `'${text.replaceAll("'", "''")}'`;
 
@@ -115,7 +104,7 @@ export function translateExpression(source: string, place: Place, names: Names):
  * known before, and a step looks it up.
  */
 function onlyThere(kind: "var" | "hash", name: string, place: Place, names: Names): string {
-  if (place === "text") return quoted(marker(kind, name));
+  if (place === "text") return markerExpression(kind, name);
   const asked = names.ask(kind, name);
   if (asked !== undefined) return asked;
   names.problem(`${kind === "hash" ? "hashFiles" : name} is known to the machine of the job only`, "Ask in a step.");

@@ -115,7 +115,7 @@ function workOf(id: string, job: Map_, place: Placed & { readonly runsOn: string
   );
   // What an action leaves for the end of the job comes in the order in which it leaves on GitHub: the last one first.
   const all: PlacedStep[] = [
-    { path, step: { name: "set-up-job", env: { JOB: id } } },
+    { path, step: { name: "set-up-job", env: { JOB: id, WORKFLOW_RUN_UID: "${{ run.uid }}" } } },
     ...done.flatMap((one) => one.steps),
     ...done.flatMap((one) => one.after).reverse(),
   ];

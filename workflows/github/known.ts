@@ -4,6 +4,7 @@ import { isStructured, toData } from "../expressions/data.ts";
 import { functions, ownFunctions } from "../expressions/functions.ts";
 import { splitTemplate } from "../expressions/template.ts";
 import { expandMatrix } from "../matrix.ts";
+import { withoutRunUid } from "./markers.ts";
 import type { Map_ } from "./model.ts";
 
 /** What is known for one instance of a job. */
@@ -33,7 +34,9 @@ export function knownValue(source: string, known: Known): string | undefined {
   const variables = source.replace(/'[^']*'/g, "").matchAll(/(?<![\w.-])env\b(?:\.([\w-]+))?/gi);
   if ([...variables].some(([, name = ""]) => !Object.hasOwn(known.env, name))) return undefined;
   try {
-    const tree = new Parser(new Lexer(source).lex().tokens, Object.keys(known), [...ownFunctions]).parse();
+    const tree = new Parser(new Lexer(withoutRunUid(source)).lex().tokens, Object.keys(known), [
+      ...ownFunctions,
+    ]).parse();
     const value = new Evaluator(tree, toData(known) as never, functions).evaluate();
     return isStructured(value) ? undefined : value.coerceString();
   } catch {

@@ -17,6 +17,8 @@ export interface Surroundings {
   readonly github: Readonly<Record<string, string>>;
   /** Whether the jobs run on this machine, whatever their image, and only now. */
   readonly isLocal: boolean;
+  /** Whether `krt workflow lint` is asking, which also rejects what only a cluster would use. */
+  readonly isLint?: boolean;
   /** What built-in actions need to know: RUNNER_SOURCE, RUNNER_CACHE and the like. */
   readonly runner: Readonly<Record<string, string>>;
   /** Whether `secrets.NAME` has a value; the name is in upper case. */

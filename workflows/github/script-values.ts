@@ -9,8 +9,9 @@ import { placeInShell } from "../script/shell.ts";
 import { asCommand } from "../script/shell-command.ts";
 import { inQuotedDocument } from "../script/shell-documents.ts";
 import { places, refusals } from "../script/shell-places.ts";
-import { hasMarker, type Names, withVariables } from "./expressions.ts";
+import { type Names, withVariables } from "./expressions.ts";
 import { type Known, knownValue, replaceSpans } from "./known.ts";
+import { hasMarker } from "./markers.ts";
 
 type Problem = Names["problem"];
 type Placed = Span & { readonly placement: Placement; readonly mayBeCommand: boolean };

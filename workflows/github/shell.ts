@@ -38,24 +38,24 @@ const markers = bash`
 for gh_name in $(compgen -e); do
   gh_value=\${!gh_name} gh_words=""
   case $gh_value in text$'\037'* | glob$'\037'*) gh_words=1;; esac
-  case $gh_value in *@krt-var:*@* | *@krt-hash:*@* | *$'\037'"~/"*) ;; *) continue;; esac
-  for gh_found in "\${gh_markers[@]}"; do while [[ $gh_value == *"$gh_found"* && $gh_found =~ @krt-(var|hash):([^@]*)@ ]]; do
-    gh_key=\${BASH_REMATCH[2]}
-    if [ "\${BASH_REMATCH[1]}" = var ]; then gh_new=\${!gh_key-}; else gh_new=$(gh_hash "$gh_key"); fi
+  case $gh_value in *"$gh_prefix"*@* | *$'\037'"~/"*) ;; *) continue;; esac
+  for gh_marker in "\${gh_markers[@]}"; do gh_found=$gh_prefix$gh_marker@; while [[ $gh_value == *"$gh_found"* ]]; do
+    gh_key=\${gh_marker#*:}
+    if [[ $gh_marker == var:* ]]; then gh_new=\${!gh_key-}; else gh_new=$(gh_hash "$gh_key"); fi
     # Several words of a script are several words here, too, and none is none.
     if [ -n "$gh_words" ] && [ -z "\${gh_new//[[:space:]]/}" ]; then
       gh_alone=$'\037'$gh_found$'\037'
       case $gh_value in *"$gh_alone"*) gh_value=\${gh_value%%"$gh_alone"*}$'\037'\${gh_value#*"$gh_alone"}; continue;; esac
     fi
     [ -z "$gh_words" ] || { read -r -d "" -a gh_list <<< "$gh_new" || true; printf -v gh_new "%s\037" "\${gh_list[@]}"; gh_new=\${gh_new%$'\037'}; }
-    gh_value=\${gh_value%%"$gh_found"*}\${gh_new//@krt-/@}\${gh_value#*"$gh_found"}
+    gh_value=\${gh_value%%"$gh_found"*}\${gh_new//"$gh_prefix"/@}\${gh_value#*"$gh_found"}
   done; done
   [ -z "$gh_words" ] || gh_value=\${gh_value//$'\037'"~/"/$'\037'"$HOME/"}
   export "$gh_name=$gh_value"
   [ -n "$gh_words" ] || continue
   declare -n gh_array=\${gh_name}_W; IFS=$'\037'; set -f; gh_array=(\${gh_value#*$'\037'}); set +f; unset IFS; unset -n gh_array
 done
-unset gh_markers gh_name gh_value gh_found gh_key gh_new gh_words gh_list gh_alone
+unset gh_prefix gh_marker gh_markers gh_name gh_value gh_found gh_key gh_new gh_words gh_list gh_alone
 `;
 
 /** `gh_put NAME VALUE` prints an entry of $GITHUB_OUTPUT or $GITHUB_ENV. It ends with the UID of the Run, which no earlier value can hold. */
@@ -88,7 +88,8 @@ const jobScript = [begin, hashFiles, put, checks, setOutput, markers].join("").t
 export function setUp(known: readonly string[], placed: readonly string[]): string {
   const list = known.map((one) => `'${one.replaceAll("'", "'\\''")}'`).join(" ");
   const filled = placed.map((name) => `gh_put ${name} "$${name}" >> "$GITHUB_ENV"\n`).join("");
-  return `${runner}cat > ${home}/job.sh <<'END OF JOB'\ngh_markers=(${list})\n${jobScript}END OF JOB\n${filled && prelude()}${filled}`;
+  const prefix = `echo "gh_prefix=@krt-$WORKFLOW_RUN_UID$WORKFLOW_RUN_UID-" > ${home}/job.sh\n`;
+  return `${runner}${prefix}cat >> ${home}/job.sh <<'END OF JOB'\ngh_markers=(${list})\n${jobScript}END OF JOB\n${filled && prelude()}${filled}`;
 }
 
 /**

@@ -1,6 +1,10 @@
+import type { FieldError } from "../field-error.ts";
+import { plainTriggers } from "../plain/triggers.ts";
+import { timeErrors } from "../schedule.ts";
 import type { Names } from "./expressions.ts";
-import { markersIn, translateText } from "./expressions.ts";
+import { translateText } from "./expressions.ts";
 import { translateJob } from "./job.ts";
+import { markersIn } from "./markers.ts";
 import {
   isMap,
   type JobSpec,
@@ -93,6 +97,9 @@ export function translateWorkflow(
     .filter((key) => key in workflow)
     .map((key) => [key, translated(workflow[key], namesAt(key, []))]);
   const schedule = around.isLocal ? [] : scheduleOf(workflow.on, inputs.declared);
+  // A local run has no schedule, so a mistake in it does not prevent the run.
+  for (const { path, message, advice = "" } of githubScheduleErrors(workflow.on))
+    note(path, message, advice, around.isLocal && !around.isLint ? "warning" : "error");
   if (schedule.length > 0)
     note(
       "on.schedule",
@@ -119,6 +126,15 @@ function outputsOf(on: unknown, names: Names): WorkflowSpec["outputs"] {
     isMap(output) ? [[name, { value: translateText(String(output.value ?? ""), names) }] as const] : [],
   );
   return all.length === 0 ? undefined : Object.fromEntries(all);
+}
+
+/** Checks `on.schedule` as a cluster does. The paths are those of the GitHub file. */
+function githubScheduleErrors(on: unknown): FieldError[] {
+  if (!isMap(on) || on.schedule === undefined) return [];
+  const errors: FieldError[] = [];
+  const { schedule } = plainTriggers({ on: { schedule: on.schedule } }, "spec", errors);
+  errors.push(...schedule.flatMap((entry, index) => timeErrors(entry, `spec.on.schedule[${index}]`)));
+  return errors.map((error) => ({ ...error, path: error.path.replace(/^spec\./, "") }));
 }
 
 /** A run that the clock starts takes the newest commit, and not the one of today. */

@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import { runCommand } from "../main.ts";
+import { readManifests } from "../manifests/read.ts";
+import { fakeEnvironment, fakeFiles } from "../testing/fake-environment.ts";
+
+const github = (entry: string) =>
+  fakeFiles({
+    "ci.yml": `on:\n  schedule:\n    - ${entry}\njobs: {j: {runs-on: ubuntu-latest, steps: [{run: echo}]}}`,
+  });
+
+test.each([
+  ['cron: "20/15 * * * *"', 0, /^$/],
+  ['cron: "0 25 * * *"', 2, /^ci\.yml:3:\d+: on\.schedule\[0\]\.cron: the hour field "25" is invalid/],
+  ['{cron: "0 0 * * *", timezone: Mars}', 2, /on\.schedule\[0\]\.timezone: unknown time zone "Mars"/],
+  ['"0 0 * * *"', 2, /on\.schedule\[0\]: expected object/],
+])("lint checks the schedule of a GitHub workflow: %s", async (entry, code, output) => {
+  const { env, out } = fakeEnvironment(github(entry));
+  expect(await runCommand(["workflow", "lint", "ci.yml"], env)).toBe(code);
+  expect(out.text).toMatch(output);
+});
+
+test("a local run only warns about a schedule, which it does not use", async () => {
+  const warnings: string[] = [];
+  await readManifests(["ci.yml"], undefined, github("cron: x"), "default", { warn: (line) => warnings.push(line) });
+  expect(warnings).toEqual([expect.stringContaining("expected 5 fields")]);
+});
