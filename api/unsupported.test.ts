@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { customResourceDefinition } from "./crd/crd.ts";
 import { kinds } from "./crd/kinds.ts";
 import { type Structural, structural } from "./crd/structural.ts";
 import { formatFieldError } from "./field-error.ts";
@@ -82,7 +83,7 @@ function refusedFields(node: Structural, path: string): string[] {
 
 test("every entry points at a field of its kind", () => {
   for (const { kind, path } of unsupportedEntries) {
-    let node: Structural | undefined = { properties: { spec: structural(kinds[kind].spec) } };
+    let node: Structural | undefined = customResourceDefinition(kinds[kind]).spec.versions[0].schema.openAPIV3Schema;
     for (const segment of path.split(".")) {
       node = segment === "*" ? (node?.items ?? node?.additionalProperties) : node?.properties?.[segment];
     }

@@ -7,6 +7,7 @@ import { type FieldError, fieldPath, type PathSegment } from "./field-error.ts";
 import { jsonEqual } from "./json.ts";
 import type { KubeObject } from "./meta.ts";
 import type { Unsupported } from "./unsupported/entry.ts";
+import { goEntries } from "./unsupported/go-fields.ts";
 import { runtimeEntries } from "./unsupported/runtime.ts";
 import { actionEntries, workflowEntries, workflowRunEntries } from "./unsupported/workflow.ts";
 
@@ -18,6 +19,7 @@ export const unsupportedEntries: readonly Unsupported[] = [
   ...workflowEntries,
   ...workflowRunEntries,
   ...actionEntries,
+  ...goEntries,
 ];
 
 /** Everything in the object that no code honours, with the path of each field. */

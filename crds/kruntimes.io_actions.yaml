@@ -262,6 +262,9 @@ spec:
                         type: number
                         minimum: 0
                         maximum: 525600
+                      args:
+                        description: Not supported; refused at creation.
+                        x-kubernetes-preserve-unknown-fields: true
                 runs:
                   description: Not supported; refused at creation.
                   x-kubernetes-preserve-unknown-fields: true

@@ -1,5 +1,6 @@
 import { apiVersion, group, labels, version } from "../labels.ts";
 import type { CelRule } from "../schema.ts";
+import { withGoFields } from "../unsupported/go-fields.ts";
 import type { Column, KindEntry } from "./kinds.ts";
 import { type Structural, structural } from "./structural.ts";
 
@@ -102,7 +103,7 @@ function objectSchema(entry: KindEntry, transition: CelRule | undefined): Struct
       apiVersion: { description: `Always \`${apiVersion}\`.`, type: "string" },
       kind: { description: `Always \`${entry.resource.kind}\`.`, type: "string" },
       metadata: metadataSchema(entry),
-      spec: structural(entry.spec, "$.spec"),
+      spec: withGoFields(entry.resource.kind, structural(entry.spec, "$.spec")),
       status,
     },
   };

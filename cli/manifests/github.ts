@@ -19,6 +19,7 @@ import { namedLike } from "#workflows/runtime-name.ts";
 import type { InputFiles, Repository } from "../environment.ts";
 import { locate } from "./locate.ts";
 import type { Manifest } from "./manifest.ts";
+import { pastedProblem } from "./pasted.ts";
 import type { Problem } from "./problem.ts";
 import { isThisMachine, machineObjects, runnerHere } from "./this-machine.ts";
 
@@ -53,6 +54,8 @@ export async function readGithub(
 ): Promise<GithubFile | undefined> {
   // Of a text that is nested too deeply the reader of manifests tells.
   if (!mayBeGithub(text) || !isShallow(text)) return undefined;
+  const pasted = pastedProblem(file, text);
+  if (pasted !== undefined) return { manifests: [], warnings: [], problems: [pasted] };
   const counter = new LineCounter();
   // YAML 1.2, as on GitHub: yes, on and 0123 are texts.
   const document = parseDocument(text, {

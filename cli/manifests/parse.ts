@@ -12,6 +12,7 @@ import { checkYamlNesting, YamlNestingError } from "#kube/yaml.ts";
 import { keepWritten } from "./as-written.ts";
 import { locate, valueAt } from "./locate.ts";
 import { locateText } from "./locate-text.ts";
+import { pastedProblem } from "./pasted.ts";
 import type { Position, Problem } from "./problem.ts";
 
 /** A value as it is read, and as the file spells it where that is known. */
@@ -66,6 +67,8 @@ function isForeign(tag: unknown): boolean {
 
 /** The documents of a file, JSON included. Documents without content are left out. */
 export function parseManifests(file: string, text: string): Parsed {
+  const pasted = pastedProblem(file, text);
+  if (pasted !== undefined) return { documents: [], problems: [pasted] };
   const lines = new LineCounter();
   const fileLines = text.split(/\r?\n/);
   const documents: ParsedDocument[] = [];

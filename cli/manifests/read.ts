@@ -90,7 +90,8 @@ function isThere({ resource, object, file }: Manifest, all: readonly Manifest[])
  * @throws CliError when it cannot be read
  */
 export async function readScript(path: string, files: InputFiles): Promise<string> {
-  const unix = (text: string) => text.replaceAll("\r\n", "\n");
+  // A CR alone is a line ending only in a file without any LF. Elsewhere it may be part of a string.
+  const unix = (text: string) => text.replaceAll(text.includes("\n") ? "\r\n" : "\r", "\n");
   if (path === "-") return unix(decode("standard input", await files.readInput()));
   try {
     return unix(decode(path, await files.read(path)));

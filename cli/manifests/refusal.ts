@@ -1,5 +1,6 @@
 import { isKind, kinds } from "#api/crd/kinds.ts";
 import { type FieldError, formatFieldError } from "#api/field-error.ts";
+import { findGoField } from "#api/unsupported/go-fields.ts";
 import { StatusError } from "#kube/transport.ts";
 import { suggestion } from "../closest.ts";
 import { type Manifest, nameOf } from "./manifest.ts";
@@ -54,7 +55,11 @@ export function refusalProblems(manifest: Manifest, error: unknown): Problem[] {
   }
   const unknown = error.code === 400 ? [...error.message.matchAll(unknownField)].map(([, path = ""]) => path) : [];
   if (unknown.length === 0) return [problem("metadata.name", error.message)];
-  return unknown.map((path) => problem(path, `${path}: there is no such field`, fieldAdvice(manifest, path)));
+  return unknown.map((path) => {
+    const { message = "there is no such field", advice = fieldAdvice(manifest, path) } =
+      findGoField(manifest.resource.kind, segmentsOf(path)) ?? {};
+    return problem(path, `${path}: ${message}`, advice);
+  });
 }
 
 /** The field that was probably meant, or those that there are. */

@@ -893,6 +893,9 @@ spec:
                   type: integer
                   format: int32
                   minimum: 0
+                cancelRequested:
+                  description: Not supported; refused at creation.
+                  x-kubernetes-preserve-unknown-fields: true
             status:
               description: What became of it.
               type: object

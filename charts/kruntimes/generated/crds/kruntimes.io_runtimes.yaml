@@ -289,6 +289,24 @@ spec:
                       description: core/v1 VolumeSource flocker.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
+                    configMap:
+                      description: Not supported; refused at creation.
+                      x-kubernetes-preserve-unknown-fields: true
+                    secret:
+                      description: Not supported; refused at creation.
+                      x-kubernetes-preserve-unknown-fields: true
+                    projected:
+                      description: Not supported; refused at creation.
+                      x-kubernetes-preserve-unknown-fields: true
+                    downwardAPI:
+                      description: Not supported; refused at creation.
+                      x-kubernetes-preserve-unknown-fields: true
+                    image:
+                      description: Not supported; refused at creation.
+                      x-kubernetes-preserve-unknown-fields: true
+                    gitRepo:
+                      description: Not supported; refused at creation.
+                      x-kubernetes-preserve-unknown-fields: true
                 artifactStore:
                   description: Where artifacts are kept. Runtimes that exchange artifacts must name the same store.
                   type: object
@@ -397,6 +415,12 @@ spec:
                       type: string
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
+                port:
+                  description: Not supported; refused at creation.
+                  x-kubernetes-preserve-unknown-fields: true
+                daemonImage:
+                  description: Not supported; refused at creation.
+                  x-kubernetes-preserve-unknown-fields: true
             status:
               description: State of the pool.
               type: object

@@ -351,6 +351,9 @@ spec:
                               type: number
                               minimum: 0
                               maximum: 525600
+                            args:
+                              description: Not supported; refused at creation.
+                              x-kubernetes-preserve-unknown-fields: true
                       uses:
                         description: Reusable Workflow that is the job.
                         type: string
@@ -437,6 +440,9 @@ spec:
                   enum:
                     - Stop
                     - Terminate
+                cancelRequested:
+                  description: Not supported; refused at creation.
+                  x-kubernetes-preserve-unknown-fields: true
             status:
               description: What became of it.
               type: object

@@ -340,6 +340,9 @@ spec:
                               type: number
                               minimum: 0
                               maximum: 525600
+                            args:
+                              description: Not supported; refused at creation.
+                              x-kubernetes-preserve-unknown-fields: true
                       uses:
                         description: Reusable Workflow that is the job.
                         type: string
