@@ -1,10 +1,16 @@
 #!/usr/bin/env bash
-# Known faults of the packages in package-lock.json, as the registry knows them. Some registries answer no such question.
+# Asks the registry for known vulnerabilities of the packages in package-lock.json.
+# Exits with 77, which .ci/run counts as skipped, if the registry is unreachable or does not support audits.
 set -uo pipefail
 cd "$(dirname "$0")/../.."
-report=$(npm audit --json --audit-level=high 2>/dev/null) && exit 0
-if grep -q '"auditReportVersion"' <<<"$report"; then
-  npm audit --audit-level=high
-  exit 1
+report=$(npm audit --json --audit-level=high 2>/dev/null)
+code=$?
+# In offline mode, npm prints a clean report without asking the registry.
+if ! grep -q '"auditReportVersion"' <<<"$report" || [ "$(npm config get offline)" = true ]; then
+  echo "npm audit got no report from the registry, so the packages were not checked"
+  grep -m 1 '"message"' <<<"$report"
+  exit 77
 fi
-echo "this registry answers no audits: nothing is known of faults in packages"
+[ "$code" -eq 0 ] && exit 0
+npm audit --audit-level=high
+exit 1
