@@ -1,7 +1,7 @@
 # What people can ask of a run that is there: suspend, resume, answer a gate, stop, terminate, retry. By itself the gate opens after
 # five seconds, with its default:
 #
-#   npx krt local run examples/actions --follow
+#   npx --no -- krt local run examples/actions --follow
 #
 # On a cluster somebody is faster; each file of wishes/ is one WorkflowAction, and docs/actions.md tells more:
 #

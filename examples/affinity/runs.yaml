@@ -1,7 +1,7 @@
 # Runs that keep apart: `runAntiAffinity` keeps the second one off a Pod on which a Run with the label app=noisy is. This Runtime has one Pod
 # only, so it waits until the noisy one has ended; with two Pods it would take the other one. `runAffinity` is the opposite.
 #
-#   npx krt local run examples/affinity --follow
+#   npx --no -- krt local run examples/affinity --follow
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

@@ -1,6 +1,6 @@
 # Files between jobs, which run on any Pod: a directory that a later step replaces, and one file of each instance of a matrix.
 #
-#   npx krt local run examples/artifacts --follow
+#   npx --no -- krt local run examples/artifacts --follow
 #
 # The store is a claim that all Pods of the Runtime mount: on a cluster it needs a storage class that offers ReadWriteMany.
 apiVersion: v1

@@ -1,7 +1,7 @@
 # Jobs that run at the same time: jobs without `needs` start at once, each on a Pod that has room, and the last one waits for all of
 # them. Their values arrive through `outputs`.
 #
-#   npx krt local run examples/fan-out --follow
+#   npx --no -- krt local run examples/fan-out --follow
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

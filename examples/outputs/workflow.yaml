@@ -3,7 +3,7 @@
 # `needs.JOB.outputs.KEY`. In `run` the values arrive as variables, so no value can become a command. What a step wrote before it
 # failed counts as well: here for the steps behind one that may fail.
 #
-#   npx krt local run examples/outputs --follow
+#   npx --no -- krt local run examples/outputs --follow
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

@@ -1,7 +1,7 @@
 # The order in which Runs get a place: the higher `priority` first, then the older one. This Runtime has one Pod with room for one
 # Run, so they go one after the other. A Run that has a place keeps it: priority never ends another Run.
 #
-#   npx krt local run examples/priority --follow
+#   npx --no -- krt local run examples/priority --follow
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

@@ -1,7 +1,7 @@
 # A script from a private Git repository: the credentials are in a Secret that the Runtime lists. Only the agent of the Pod
 # reads them; the script gets none of it. Put your own repository, commit and token here before you try it:
 #
-#   npx krt local run examples/private-repository --follow
+#   npx --no -- krt local run examples/private-repository --follow
 apiVersion: v1
 kind: Secret
 metadata:

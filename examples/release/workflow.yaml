@@ -1,8 +1,8 @@
 # The language of workflows in one release: typed inputs, an Action, a matrix, a condition, a gate that opens by itself, a Workflow that is
 # a job of another one, and a job that tidies up whatever happened. docs/workflows.md has every key.
 #
-#   npx krt local run examples/release --follow
-#   npx krt local run examples/release --follow --set dry=false --set version=2.0
+#   npx --no -- krt local run examples/release --follow
+#   npx --no -- krt local run examples/release --follow --set dry=false --set version=2.0
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

@@ -5,7 +5,7 @@
 #
 # The first line is for a cluster; this one does the same here, and ends with its result:
 #
-#   npx krt local run examples/retry-inputs --follow
+#   npx --no -- krt local run examples/retry-inputs --follow
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

@@ -1,7 +1,7 @@
 # A Run that fails twice and then succeeds: `retryPolicy` says how often a failed attempt is repeated, and how long it waits before
 # the second one; the wait doubles each time. The number of the attempt is in $KRUNTIME_ATTEMPT.
 #
-#   npx krt local run examples/retry --follow
+#   npx --no -- krt local run examples/retry --follow
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

@@ -1,6 +1,6 @@
 # One script on a warm Pod: the smallest thing there is. A Runtime keeps a Pod ready; a Run is one execution on it.
 #
-#   npx krt local run examples/run-bash --follow
+#   npx --no -- krt local run examples/run-bash --follow
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

@@ -1,7 +1,7 @@
 # Python on a warm Pod: `server.interpreter` says which program reads the scripts of a Runtime, and any image that has it will do.
 # The Run hands back a value: lines KEY=VALUE in the file $KRUNTIME_OUTPUTS become status.outputs.
 #
-#   npx krt local run examples/run-python --follow
+#   npx --no -- krt local run examples/run-python --follow
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

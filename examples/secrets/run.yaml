@@ -1,7 +1,7 @@
 # A Run with a password from a Secret and a setting from a ConfigMap. The Runtime says which of them its Runs may refer to;
 # the values reach the program only, and the log shows *** in place of the password.
 #
-#   npx krt local run examples/secrets --follow
+#   npx --no -- krt local run examples/secrets --follow
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,7 +1,7 @@
 # A Run that hangs: `timeout` ends an attempt that takes too long, and `retryPolicy` repeats it. Without a retry the Run would end
 # in the phase Timeout.
 #
-#   npx krt local run examples/timeout --follow
+#   npx --no -- krt local run examples/timeout --follow
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

@@ -2,7 +2,7 @@
 # and starts in that directory. Both run at the same time here; the reader waits for what the writer leaves. The files outlive the
 # Runs, and go with the workspace.
 #
-#   npx krt local run examples/workspace-shared --follow
+#   npx --no -- krt local run examples/workspace-shared --follow
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

@@ -1,7 +1,7 @@
 # The volume behind workspaces: `workspace` of a Runtime takes the members of a Kubernetes volume, here a claim. Without it the files are
 # in an emptyDir of each Pod. The second Run finds what the first one has left in the workspace.
 #
-#   npx krt local run examples/workspace-volume --follow
+#   npx --no -- krt local run examples/workspace-volume --follow
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -32,8 +32,8 @@ for node in "" "$(dirname "$(readlink -f "$root/node_modules/.bin/node")"):"; do
     cd "$(mktemp -d -p "$place")"
     echo '{}' >package.json
     case $way in
-      tarball) install "$tarball"; krt=(npx krt) ;;
-      git) install "git+file://$place/clone"; krt=(npx krt) ;;
+      tarball) install "$tarball"; krt=(npx --no -- krt) ;;
+      git) install "git+file://$place/clone"; krt=(npx --no -- krt) ;;
       global) install --global --prefix "$PWD" "$tarball"; krt=("$PWD/bin/krt") ;;
       npx) krt=(npx --yes --silent --package "$tarball" krt) ;;
     esac

@@ -6,7 +6,7 @@ root=$PWD
 place=$(mktemp -d)
 export HOME=$place KUBECONFIG=
 finish() {
-  [ ! -e "$place/node_modules/.bin/krt" ] || (cd "$place" && npx krt local down --state-dir "$place/state") || true
+  [ ! -e "$place/node_modules/.bin/krt" ] || (cd "$place" && npx --no -- krt local down --state-dir "$place/state") || true
   rm -rf "$place"
 }
 trap finish EXIT
@@ -19,9 +19,9 @@ npm install --no-fund --no-audit ./kruntimes-*.tgz
 # Not the Node of the checkout: the one that a user's shell finds.
 export PATH=${PATH//"$root/node_modules/.bin:"/}
 examples=node_modules/kruntimes/examples/data-sharing
-npx krt local run "$examples/runtime.yaml" "$examples/workflow.yaml" --follow
-npx krt completion bash >/dev/null
-KUBECONFIG=$(npx krt local up --detach --runtimes bash --state-dir "$place/state")
+npx --no -- krt local run "$examples/runtime.yaml" "$examples/workflow.yaml" --follow
+npx --no -- krt completion bash >/dev/null
+KUBECONFIG=$(npx --no -- krt local up --detach --runtimes bash --state-dir "$place/state")
 export KUBECONFIG
 # The first program of the README, as it stands there.
 sed -n '/^```js$/,/^```$/p' node_modules/kruntimes/README.md | sed '1d;$d' >first.mjs
@@ -30,9 +30,9 @@ cp first.mjs first.mts
 "$root/node_modules/.bin/tsc" --noEmit --strict --module nodenext --target es2022 first.mts
 npm exec -- node first.mjs | tee printed
 grep -qx 'the answer is 42' printed
-npx krt list
-npx krt run --name hello -- echo there </dev/null
-test "$(npx krt logs hello)" = there
+npx --no -- krt list
+npx --no -- krt run --name hello -- echo there </dev/null
+test "$(npx --no -- krt logs hello)" = there
 # The page of the console is a part of the package.
 exec 3< <(exec node_modules/.bin/krt console --no-browser)
 console=$!

@@ -28,7 +28,8 @@ afterAll(() => rm(directory, { recursive: true, force: true }));
 function argumentsOf(command: string): string[] {
   const script = /^npm run (\w+)$/.exec(command)?.[1];
   const [, args] =
-    /^(?:npx krt|node bin\/krt\.mjs) (.+)$/.exec(script === undefined ? command : (scripts[script] ?? "")) ?? [];
+    /^(?:npx --no -- krt|node bin\/krt\.mjs) (.+)$/.exec(script === undefined ? command : (scripts[script] ?? "")) ??
+    [];
   if (args === undefined) throw new Error(`no test knows how to run ${command}`);
   return args.split(" ");
 }
@@ -137,6 +138,6 @@ test("every example is tested, is in the index, and says at its beginning what i
     expect(text).toMatch(/^# \S/);
     // The workflow of the specification stands as it is there; its Runtime has the words.
     if (name !== "data-sharing" && !forClusters.includes(name))
-      expect(text).toContain(`#   npx krt local run examples/${name} --follow\n`);
+      expect(text).toContain(`#   npx --no -- krt local run examples/${name} --follow\n`);
   }
 });
