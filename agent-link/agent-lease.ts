@@ -3,8 +3,32 @@ import type { RunEndpoint } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
 import { leases } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
+import { type Clock, type Logger, sleep } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import type { AgentPod } from "./port.ts";
+
+/** How often an agent checks its Lease, and how soon it tries again after a failure, in milliseconds. */
+const checkMs = 60_000;
+const retryMs = 5000;
+
+/** Publishes the endpoint, and restores it if somebody deletes the Lease. Resolves when the signal is aborted. */
+export async function keepEndpointPublished(
+  { client, clock, logger }: { readonly client: Client; readonly clock: Clock; readonly logger: Logger },
+  pod: AgentPod,
+  endpoint: RunEndpoint,
+  signal?: AbortSignal,
+): Promise<void> {
+  while (!signal?.aborted) {
+    const waitMs = await publishEndpoint(client, pod, endpoint).then(
+      () => checkMs,
+      (error: unknown) => {
+        logger.warn("could not publish the address for kept logs; trying again", { error });
+        return retryMs;
+      },
+    );
+    await sleep(clock, waitMs, signal);
+  }
+}
 
 export async function publishEndpoint(
   client: Client,
@@ -13,11 +37,13 @@ export async function publishEndpoint(
 ): Promise<void> {
   const api = client.of(leases);
   const known = await orNothing(api.get({ namespace, name }));
+  const published = JSON.stringify(endpoint);
+  if (known?.spec?.holderIdentity === uid && known.metadata.annotations?.[annotations.endpoint] === published) return;
   const metadata = {
     ...known?.metadata,
     namespace,
     name,
-    annotations: { [annotations.endpoint]: JSON.stringify(endpoint) },
+    annotations: { [annotations.endpoint]: published },
     ownerReferences: [{ apiVersion: "v1", kind: "Pod", name, uid }],
   };
   const lease = { metadata, spec: { holderIdentity: uid } };

@@ -27,7 +27,10 @@ function entryOf(text = "") {
   return { fingerprint, until: parseTime(expiry) ?? 0 };
 }
 
-/** Makes the entry of a replica as it should be, and removes those that have expired. Mostly there is nothing to write. */
+/** No replica writes an expiry beyond {@link validMs}. Such an entry was added by hand before the admission policy existed. */
+const isValid = ({ until }: { readonly until: number }, now: number) => until > now && until <= now + 2 * validMs;
+
+/** Makes the entry of a replica as it should be, and removes invalid entries. Mostly there is nothing to write. */
 export async function publishKey(
   { client, clock, installation }: KeysDeps,
   caller: CallerName,
@@ -40,7 +43,7 @@ export async function publishKey(
   const own = entryOf(data[replica]);
   if (own.fingerprint === fingerprint && own.until > now + validMs / 2) return;
   const expired = Object.keys(data)
-    .filter((name) => entryOf(data[name]).until < now)
+    .filter((name) => !isValid(entryOf(data[name]), now))
     .map((name) => [name, null]);
   const entry = `${fingerprint} ${timestamp(now + validMs)}`;
   await client.of(configMaps).patch(ref, { data: { ...Object.fromEntries(expired), [replica]: entry } });
@@ -73,7 +76,7 @@ export function callerKeys({ client, clock, installation }: KeysDeps): IdentifyC
   }
 
   return async (fingerprint) => {
-    const find = () => known.find((one) => one.fingerprint === fingerprint && one.until > clock.now())?.caller;
+    const find = () => known.find((one) => one.fingerprint === fingerprint && isValid(one, clock.now()))?.caller;
     if (find() !== undefined) return find();
     next ??= ask();
     await next;

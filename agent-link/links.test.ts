@@ -9,16 +9,17 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { sessionProtocol } from "#api/session-api.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { getOver } from "#client/artifacts/http-over.ts";
-import { configMaps } from "#kube/builtin.ts";
+import { configMaps, leases, pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/memory.ts";
 import type { Client } from "#kube/resource.ts";
 import { silentLogger as logger } from "#kube/silent-logger.ts";
 import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { loopbackCertificate } from "#kube/tls/certificate.ts";
 import { type ServicePort, serveServices } from "#runtime/agent/service-port.ts";
 import { stream } from "#stores/testing/streams.ts";
-import { publishEndpoint } from "./agent-lease.ts";
+import { keepEndpointPublished, publishEndpoint, publishedEndpoint } from "./agent-lease.ts";
 import { callerKeys, publishKey } from "./caller-keys.ts";
 import { tlsLink } from "./links.ts";
 import { type CallerName, callerNames } from "./port.ts";
@@ -88,6 +89,40 @@ test("a program that has taken the port of the agent is not talked to", async ()
 test("the Lease of another Pod of that name leads nowhere", async () => {
   await publishEndpoint(client, { ...pod, uid: "before" }, agent.endpoint);
   await expect(linkOf("run-extension-api")(pod)).rejects.toThrow("has not told its address");
+});
+
+test("the IP of the Pod is used instead of the host in its endpoint", async () => {
+  const endpoint = { ...agent.endpoint, url: "https://not-the-pod.invalid" };
+  const connection = await linkOf("run-extension-api")({ ...pod, endpoint, ip: "127.0.0.1" });
+  expect(await codeOf(connection, "/runs/u/logs/1")).toBe(200);
+});
+
+test("an agent restores its Lease after somebody deletes it, and does not rewrite an intact one", async () => {
+  const spec = { containers: [{ name: "runtime", image: "a" }] };
+  const { metadata: own } = await client.of(pods).create({ metadata: { namespace: "default", name: "p" }, spec });
+  const self = { ...pod, uid: own.uid };
+  const virtual = new VirtualClock();
+  void keepEndpointPublished({ client, clock: virtual, logger }, self, agent.endpoint, ending.signal);
+  const afterCheck = async () => {
+    await virtual.elapse(60_000);
+    return publishedEndpoint(client, self).catch(String);
+  };
+  await expect.poll(afterCheck).toEqual(agent.endpoint);
+  await client.of(leases).delete(pod);
+  await expect.poll(afterCheck).toEqual(agent.endpoint);
+
+  const labelled = await client.of(leases).patch(pod, { metadata: { annotations: { note: "kept" } } });
+  await publishEndpoint(client, self, agent.endpoint);
+  expect(await client.of(leases).get(pod)).toEqual(labelled);
+});
+
+test("a key with an expiry that no replica would write is rejected, and the next replica removes it", async () => {
+  const deps = { client, clock, installation };
+  const ref = { namespace: "default", name: "k-gateway-keys" };
+  await client.of(configMaps).patch(ref, { data: { added: "AA 2200-01-01T00:00:00Z" } });
+  expect(await callerKeys(deps)("AA")).toBeUndefined();
+  await publishKey(deps, "gateway", "new", "BB");
+  expect(Object.keys((await client.of(configMaps).get(ref)).data ?? {})).toEqual(["new"]);
 });
 
 test("a key that was not renewed opens nothing, and the next replica takes it away; one that holds is not written again", async () => {

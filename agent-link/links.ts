@@ -73,7 +73,7 @@ export function tlsLink({ installation, ...deps }: TlsLinkDeps): AgentLink {
   return async (pod) => {
     await first;
     const { url, caBundle: ca } = pod.endpoint ?? (await publishedEndpoint(client, pod));
-    const host = new URL(url).hostname.replace(/^\[|\]$/g, "");
+    const host = pod.ip ?? new URL(url).hostname.replace(/^\[|\]$/g, "");
     if (!ca || isIP(host) === 0) throw new Error(`${url} is no address of an agent with a certificate`);
     // That one certificate is all that is trusted, so its name says nothing more.
     const socket = connectTls({ ...pair, host, port, ca, servername: "localhost", minVersion: "TLSv1.3" });

@@ -1,6 +1,6 @@
 /**
  * How the run-extension-api and the gateway reach the agents of Runtime Pods: by mutual TLS without an authority. Each process makes
- * its own key, and tells its certificate in an object that the API server lets nobody else write. So no Secret crosses a namespace, and
+ * its own key, and publishes its certificate in an object that an admission policy protects (machines/endpoint-policies.ts). So no Secret crosses a namespace, and
  * it works the same with every source of the chart's other certificates.
  */
 import type { Duplex } from "node:stream";
@@ -23,6 +23,8 @@ export interface AgentPod {
   readonly uid: string;
   /** As a Run of the Pod tells it; default: as the Lease of the Pod does. */
   readonly endpoint?: RunEndpoint;
+  /** `status.podIP` of the Pod. If it is set, it replaces the host of the endpoint. */
+  readonly ip?: string | undefined;
 }
 
 /** Opens a connection on which the agent of a Pod speaks HTTP. */

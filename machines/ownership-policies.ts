@@ -1,8 +1,5 @@
 import { annotations, group, labels, version } from "#api/labels.ts";
-import { type AdmissionPolicy, quoted } from "./lib/admission-policy.ts";
-
-/** A member of the metadata that may be absent, as a list or map that is then empty. */
-const orEmpty = (path: string, empty: "[]" | "{}") => `(has(${path}) ? ${path} : ${empty})`;
+import { type AdmissionPolicy, orEmpty, quoted } from "./lib/admission-policy.ts";
 
 /** The owner references by which an object of ours controls another one. */
 const controllersOf = (object: string, kind: string) =>

@@ -1,7 +1,8 @@
 import { kinds } from "#api/crd/kinds.ts";
 import { group, version, workspaceFinalizer } from "#api/labels.ts";
+import { endpointPolicies, type Release } from "./endpoint-policies.ts";
 import { kindCharts } from "./index.ts";
-import { type AdmissionPolicy, quoted, type ResourceRule } from "./lib/admission-policy.ts";
+import { type AdmissionPolicy, isAgentOf, podUid, quoted, type ResourceRule } from "./lib/admission-policy.ts";
 import { describe } from "./lib/describe.ts";
 import { moveCheck, writerTables } from "./lib/move-policy.ts";
 import { uniteWriters } from "./lib/union.ts";
@@ -13,6 +14,7 @@ export interface Identities {
   /** Usernames, e.g. `system:serviceaccount:kruntimes:kruntimes-scheduler`. */
   readonly scheduler: string;
   readonly controller: string;
+  readonly release: Release;
 }
 
 /** What a status write must be, unless its writer may override. */
@@ -34,10 +36,6 @@ const againstTheRules = "against-the-rules";
 export const agentVerb = "act-as-agent";
 const markerResource = "persistentworkspaces";
 
-/** What Kubernetes says of the holder of a token that is bound to a Pod. */
-const podName = "authentication.kubernetes.io/pod-name";
-const podUid = "authentication.kubernetes.io/pod-uid";
-
 /** Which identity may write what: from the statecharts, and for agents only what is of their own Pod. */
 export function admissionPolicies(identities: Identities): readonly AdmissionPolicy[] {
   return [
@@ -49,6 +47,7 @@ export function admissionPolicies(identities: Identities): readonly AdmissionPol
       `authorizer.group(${quoted(group)}).resource(request.resource.resource).namespace(request.namespace).check(${quoted(overrideVerb)}).allowed()`,
     ),
     ...controllerPolicies(identities.controller),
+    ...endpointPolicies(identities.release),
   ];
 }
 
@@ -100,10 +99,6 @@ function statusPolicy(
   };
 }
 
-const isAgentOf = (name: string, uid: string) =>
-  `has(request.userInfo.extra) && ${quoted(podName)} in request.userInfo.extra && ${quoted(podUid)} in request.userInfo.extra` +
-  ` && request.userInfo.extra[${quoted(podName)}] == [${name}] && request.userInfo.extra[${quoted(podUid)}] == [${uid}]`;
-
 const oldStatus = "oldObject.status";
 const isAssigned = `has(${oldStatus}.assignedPod) && has(${oldStatus}.assignedPodUID)`;
 const kept = (field: string) =>
@@ -118,6 +113,10 @@ const runFences: readonly Rule[] = [
   {
     rule: `variables.writer != 'agent' || (${["assignedPod", "assignedPodUID", "assignmentEpoch"].map(kept).join(" && ")})`,
     messageExpression: "'an agent may give an assignment back, but not change it'",
+  },
+  {
+    rule: `variables.writer == 'agent' || ${kept("endpoint")}`,
+    messageExpression: "'only the agent may set status.endpoint'",
   },
 ];
 
@@ -179,7 +178,8 @@ const isAnyAgent =
   `authorizer.group(${quoted(group)}).resource(${quoted(markerResource)}).namespace(request.namespace).check(${quoted(agentVerb)}).allowed()`;
 
 /** The objects to create: each policy, and the binding that puts it into force in all namespaces. */
-export function policyObjects(identities: Identities, prefix: string): readonly object[] {
+export function policyObjects(identities: Identities): readonly object[] {
+  const prefix = identities.release.name;
   return admissionPolicies(identities).flatMap(
     ({ name, description, rules, matchConditions, variables, validations, auditAnnotations }) => {
       const metadata = { name: `${prefix}-${name}`, annotations: { "kruntimes.io/description": description } };

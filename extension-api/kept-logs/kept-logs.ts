@@ -46,9 +46,9 @@ export function keptLogs(deps: Deps): KeptLogs {
   };
 }
 
-function fetcher({ link, clock }: Deps, { metadata }: Pod, { namespace, runUid }: KeptAttempts): FetchAttempt {
+function fetcher({ link, clock }: Deps, { metadata, status }: Pod, { namespace, runUid }: KeptAttempts): FetchAttempt {
   return async (attempt, signal) => {
-    const connection = await link({ namespace, name: metadata.name, uid: metadata.uid });
+    const connection = await link({ namespace, name: metadata.name, uid: metadata.uid, ip: status?.podIP });
     const cancel = clock.after(answerMs, () => connection.destroy(new Error("the store does not answer")));
     try {
       const { code, body } = await getOver(connection, `/runs/${runUid}/logs/${attempt}`, {}, signal);

@@ -12,6 +12,7 @@ export interface ResourceRule {
   readonly apiVersions: readonly string[];
   readonly operations: readonly ("CREATE" | "UPDATE" | "DELETE")[];
   readonly resources: readonly string[];
+  readonly resourceNames?: readonly string[];
 }
 
 /** admissionregistration.k8s.io/v1 ValidatingAdmissionPolicy, as far as it is used here. */
@@ -31,3 +32,15 @@ export function quoted(text: string): string {
   if (/['\\]/.test(text)) throw new RangeError(`${text} would need escaping`);
   return `'${text}'`;
 }
+
+/** CEL: a list or map that may be absent, and is then empty. */
+export const orEmpty = (path: string, empty: "[]" | "{}"): string => `(has(${path}) ? ${path} : ${empty})`;
+
+/** The extra fields that Kubernetes adds to the user of a token that is bound to a Pod. */
+const podName = "authentication.kubernetes.io/pod-name";
+export const podUid = "authentication.kubernetes.io/pod-uid";
+
+/** CEL: whether the requester's token is bound to the Pod with this name and UID. Both arguments are CEL expressions. */
+export const isAgentOf = (name: string, uid: string): string =>
+  `has(request.userInfo.extra) && ${quoted(podName)} in request.userInfo.extra && ${quoted(podUid)} in request.userInfo.extra` +
+  ` && request.userInfo.extra[${quoted(podName)}] == [${name}] && request.userInfo.extra[${quoted(podUid)}] == [${uid}]`;

@@ -1,9 +1,8 @@
-import { publishEndpoint } from "#agent-link/agent-lease.ts";
+import { keepEndpointPublished } from "#agent-link/agent-lease.ts";
 import { callerKeys } from "#agent-link/caller-keys.ts";
 import type { RunEndpoint } from "#api/kinds/run.ts";
 import type { AgentDeps } from "./deps.ts";
 import type { AgentFlags } from "./flags.ts";
-import { patiently } from "./patience.ts";
 import { podKey } from "./pod-key.ts";
 import { type ServicePortDeps, serveServices } from "./service-port.ts";
 
@@ -21,19 +20,7 @@ export function openServices(
     const { endpoint } = await serveServices({ ...address, host, pair, identify }, deps);
     if (deps.keeper === undefined) return endpoint;
     const pod = { namespace: self.namespace, name: self.pod, uid: self.podUid };
-    const isTransient = (error: unknown) => {
-      logger.warn("the address for kept logs cannot be told; trying again", { error });
-      return true;
-    };
-    const { signal } = new AbortController();
-    void patiently(() => publishEndpoint(client, pod, endpoint), {
-      clock,
-      random,
-      signal,
-      isTransient,
-      baseMs: 500,
-      maxMs: 60_000,
-    });
+    void keepEndpointPublished({ client, clock, logger }, pod, endpoint);
     return endpoint;
   });
 }

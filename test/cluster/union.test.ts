@@ -8,7 +8,7 @@ import { transitionRule } from "#machines/lib/transition-rules.ts";
 import { uniteWriters } from "#machines/lib/union.ts";
 import { policyObjects } from "#machines/policies.ts";
 import { statusRules } from "#machines/status-rules.ts";
-import { installPlatform, release, usernameOf } from "./platform.ts";
+import { installPlatform, platformNamespace, release, usernameOf } from "./platform.ts";
 import { apply, attempt, kubectl, testNamespace } from "./support.ts";
 
 beforeAll(() => installPlatform());
@@ -23,8 +23,12 @@ test("the rules in force are those that are generated from the charts and from w
     const rules = status["x-kubernetes-validations"].map((one: { rule: string }) => one.rule);
     expect(rules, kind).toContain(rule);
   }
-  const identities = { scheduler: usernameOf("scheduler"), controller: usernameOf("controller") };
-  for (const wanted of policyObjects(identities, release) as { kind: string; metadata: { name: string } }[]) {
+  const identities = {
+    scheduler: usernameOf("scheduler"),
+    controller: usernameOf("controller"),
+    release: { namespace: platformNamespace, name: release },
+  };
+  for (const wanted of policyObjects(identities) as { kind: string; metadata: { name: string } }[]) {
     const { spec } = await parse(wanted.kind, wanted.metadata.name);
     expect({ spec }).toMatchObject({ spec: JSON.parse(JSON.stringify((wanted as unknown as { spec: object }).spec)) });
   }

@@ -1,52 +1,6 @@
 /** Whose objects may be written, evaluated as an API server does. */
 import { expect, test } from "vitest";
-import { compileCel } from "#apiserver/cel/compile.ts";
-import { CelError } from "#apiserver/cel/errors.ts";
-import { dyn } from "#apiserver/cel/types.ts";
-import { admissionPolicies } from "#machines/policies.ts";
-
-const controller = "system:serviceaccount:kruntimes:controller";
-const policies = admissionPolicies({ scheduler: "system:serviceaccount:kruntimes:scheduler", controller });
-
-interface Write {
-  readonly operation?: "CREATE" | "UPDATE" | "DELETE";
-  readonly resource: string;
-  readonly username?: string;
-  readonly object?: object;
-  readonly oldObject?: object;
-}
-
-/** What a policy refuses; conditions that ask the API server for rights are taken as met. */
-function refusals(
-  name: string,
-  { operation = "CREATE", resource, username = controller, ...objects }: Write,
-): string[] {
-  const policy = policies.find((each) => each.name === name);
-  if (policy === undefined) throw new RangeError(name);
-  const request = {
-    operation,
-    namespace: "n",
-    resource: { resource },
-    userInfo: { username, extra: { "authentication.kubernetes.io/pod-name": ["own-pod"] } },
-  };
-  const names = { request: dyn, object: dyn, oldObject: dyn, variables: dyn };
-  const { object = null, oldObject = null } = objects;
-  const evaluate = (expression: string, variables: object): unknown => {
-    try {
-      return compileCel(expression, names).run([request, object, oldObject, variables]);
-    } catch (error) {
-      if (error instanceof CelError) return undefined;
-      throw error;
-    }
-  };
-  const asked = policy.matchConditions.filter(({ expression }) => !expression.includes("authorizer"));
-  if (asked.some(({ expression }) => evaluate(expression, {}) === false)) return [];
-  const variables: Record<string, unknown> = {};
-  for (const { name: variable, expression } of policy.variables) variables[variable] = evaluate(expression, variables);
-  return policy.validations
-    .filter(({ expression }) => evaluate(expression, variables) !== true)
-    .map(({ messageExpression }) => String(evaluate(messageExpression, variables)));
-}
+import { refusals, type Write } from "./evaluate-policy.ts";
 
 const owner = (kind: string, uid = "1", isController = true) => ({
   apiVersion: kind === "ReplicaSet" ? "apps/v1" : "kruntimes.io/v1alpha1",

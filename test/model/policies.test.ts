@@ -25,7 +25,7 @@ const kinds = [
   { chart: "workflow-action", policy: "workflowactions-status", phases: workflowActionPhases },
 ] as const;
 
-const policies = admissionPolicies(users);
+const policies = admissionPolicies({ ...users, release: { namespace: "kruntimes", name: "kruntimes" } });
 
 interface Request {
   readonly username: string;
@@ -221,3 +221,17 @@ const workspaceFence: Record<string, { request: Omit<Request, "username">; refus
 test.each(Object.entries(workspaceFence))("of a workspace: %s", (_, { request, refused }) => {
   expect(refusals("persistentworkspaces-agents", { username: users.agent, ...request })).toEqual(refused);
 });
+
+test.each(["scheduler", "controller"] as const)(
+  "the %s may keep or remove status.endpoint, but not set it",
+  (writer) => {
+    const serving = (url: string) => run("Ready", { ...assigned, endpoint: { url, caBundle: "pem" } });
+    const write = (object: object) =>
+      refusals("runs-status", { username: users[writer], object, oldObject: serving("a") });
+    expect([write(serving("a")), write(run("Ready")), write(serving("b"))]).toEqual([
+      [],
+      [],
+      ["only the agent may set status.endpoint"],
+    ]);
+  },
+);

@@ -34,9 +34,12 @@ spec:
     - expression: variables.writer != 'agent' || ((!has(object.status.assignedPod) || (has(oldObject.status.assignedPod) && object.status.assignedPod == oldObject.status.assignedPod)) && (!has(object.status.assignedPodUID) || (has(oldObject.status.assignedPodUID) && object.status.assignedPodUID == oldObject.status.assignedPodUID)) && (!has(object.status.assignmentEpoch) || (has(oldObject.status.assignmentEpoch) && object.status.assignmentEpoch == oldObject.status.assignmentEpoch))) || variables.override
       messageExpression: "'an agent may give an assignment back, but not change it'"
       reason: Forbidden
+    - expression: variables.writer == 'agent' || (!has(object.status.endpoint) || (has(oldObject.status.endpoint) && object.status.endpoint == oldObject.status.endpoint)) || variables.override
+      messageExpression: "'only the agent may set status.endpoint'"
+      reason: Forbidden
   auditAnnotations:
     - key: against-the-rules
-      valueExpression: "((variables.writer in variables.moves && oldObject.status.phase in variables.moves[variables.writer] && object.status.phase in variables.moves[variables.writer][oldObject.status.phase])) && (variables.writer != 'agent' || (has(oldObject.status.assignedPod) && has(oldObject.status.assignedPodUID) && has(request.userInfo.extra) && 'authentication.kubernetes.io/pod-name' in request.userInfo.extra && 'authentication.kubernetes.io/pod-uid' in request.userInfo.extra && request.userInfo.extra['authentication.kubernetes.io/pod-name'] == [oldObject.status.assignedPod] && request.userInfo.extra['authentication.kubernetes.io/pod-uid'] == [oldObject.status.assignedPodUID])) && (variables.writer != 'agent' || ((!has(object.status.assignedPod) || (has(oldObject.status.assignedPod) && object.status.assignedPod == oldObject.status.assignedPod)) && (!has(object.status.assignedPodUID) || (has(oldObject.status.assignedPodUID) && object.status.assignedPodUID == oldObject.status.assignedPodUID)) && (!has(object.status.assignmentEpoch) || (has(oldObject.status.assignmentEpoch) && object.status.assignmentEpoch == oldObject.status.assignmentEpoch)))) ? '' : 'Run from ' + oldObject.status.phase + ' to ' + object.status.phase"
+      valueExpression: "((variables.writer in variables.moves && oldObject.status.phase in variables.moves[variables.writer] && object.status.phase in variables.moves[variables.writer][oldObject.status.phase])) && (variables.writer != 'agent' || (has(oldObject.status.assignedPod) && has(oldObject.status.assignedPodUID) && has(request.userInfo.extra) && 'authentication.kubernetes.io/pod-name' in request.userInfo.extra && 'authentication.kubernetes.io/pod-uid' in request.userInfo.extra && request.userInfo.extra['authentication.kubernetes.io/pod-name'] == [oldObject.status.assignedPod] && request.userInfo.extra['authentication.kubernetes.io/pod-uid'] == [oldObject.status.assignedPodUID])) && (variables.writer != 'agent' || ((!has(object.status.assignedPod) || (has(oldObject.status.assignedPod) && object.status.assignedPod == oldObject.status.assignedPod)) && (!has(object.status.assignedPodUID) || (has(oldObject.status.assignedPodUID) && object.status.assignedPodUID == oldObject.status.assignedPodUID)) && (!has(object.status.assignmentEpoch) || (has(oldObject.status.assignmentEpoch) && object.status.assignmentEpoch == oldObject.status.assignmentEpoch)))) && (variables.writer == 'agent' || (!has(object.status.endpoint) || (has(oldObject.status.endpoint) && object.status.endpoint == oldObject.status.endpoint))) ? '' : 'Run from ' + oldObject.status.phase + ' to ' + object.status.phase"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -418,5 +421,127 @@ metadata:
   name: KRUNTIMES_NAME-controller-pods
 spec:
   policyName: KRUNTIMES_NAME-controller-pods
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: KRUNTIMES_NAME-leases-endpoints
+  annotations:
+    kruntimes.io/description: Only the agent of a Pod publishes an address and a certificate in the Lease of that Pod.
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - coordination.k8s.io
+        apiVersions:
+          - v1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - leases
+  matchConditions:
+    - name: has-an-endpoint
+      expression: has(object.metadata.annotations) && 'kruntimes.io/endpoint' in object.metadata.annotations
+  variables:
+    - name: isPolicyAdmin
+      expression: authorizer.group('admissionregistration.k8s.io').resource('validatingadmissionpolicies').check('patch').allowed()
+  validations:
+    - expression: "(has(request.userInfo.extra) && 'authentication.kubernetes.io/pod-name' in request.userInfo.extra && 'authentication.kubernetes.io/pod-uid' in request.userInfo.extra && request.userInfo.extra['authentication.kubernetes.io/pod-name'] == [object.metadata.name] && request.userInfo.extra['authentication.kubernetes.io/pod-uid'] == [(has(object.spec) && has(object.spec.holderIdentity) ? object.spec.holderIdentity : '')]) || (request.operation == 'UPDATE' && has(oldObject.metadata.annotations) && 'kruntimes.io/endpoint' in oldObject.metadata.annotations && object.metadata.annotations['kruntimes.io/endpoint'] == oldObject.metadata.annotations['kruntimes.io/endpoint'] && (has(object.spec) && has(object.spec.holderIdentity) ? object.spec.holderIdentity : '') == (has(oldObject.spec) && has(oldObject.spec.holderIdentity) ? oldObject.spec.holderIdentity : '')) || variables.isPolicyAdmin"
+      messageExpression: "'only the agent of Pod ' + object.metadata.name + ' may set the annotation kruntimes.io/endpoint or the holder of its Lease'"
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: KRUNTIMES_NAME-leases-endpoints
+spec:
+  policyName: KRUNTIMES_NAME-leases-endpoints
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: KRUNTIMES_NAME-caller-keys
+  annotations:
+    kruntimes.io/description: Only the run-extension-api and the gateway publish the keys that agents accept from them.
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - v1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - configmaps
+        resourceNames:
+          - KRUNTIMES_NAME-run-extension-api-keys
+          - KRUNTIMES_NAME-gateway-keys
+  matchConditions:
+    - name: release-namespace
+      expression: request.namespace == 'KRUNTIMES_RELEASE_NAMESPACE'
+  variables:
+    - name: isPolicyAdmin
+      expression: authorizer.group('admissionregistration.k8s.io').resource('validatingadmissionpolicies').check('patch').allowed()
+  validations:
+    - expression: "request.userInfo.username + '-keys' == 'system:serviceaccount:' + request.namespace + ':' + object.metadata.name || (has(object.data) ? object.data : {}).all(k, request.operation == 'UPDATE' && k in (has(oldObject.data) ? oldObject.data : {}) && (has(object.data) ? object.data : {})[k] == (has(oldObject.data) ? oldObject.data : {})[k]) || variables.isPolicyAdmin"
+      messageExpression: "'only the component that owns ConfigMap ' + object.metadata.name + ' may add or change keys in it'"
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: KRUNTIMES_NAME-caller-keys
+spec:
+  policyName: KRUNTIMES_NAME-caller-keys
+  validationActions:
+    - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: KRUNTIMES_NAME-gateway-address
+  annotations:
+    kruntimes.io/description: Only the installer and the gateway publish the address and the CA of the gateway.
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - ""
+        apiVersions:
+          - v1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - configmaps
+        resourceNames:
+          - kruntimes-gateway
+  matchConditions:
+    - name: public-namespace
+      expression: request.namespace == 'kube-public'
+  variables:
+    - name: isPolicyAdmin
+      expression: authorizer.group('admissionregistration.k8s.io').resource('validatingadmissionpolicies').check('patch').allowed()
+  validations:
+    - expression: "request.userInfo.username == 'system:serviceaccount:KRUNTIMES_RELEASE_NAMESPACE:KRUNTIMES_NAME-gateway' || (request.operation == 'UPDATE' && (has(object.data) ? object.data : {}) == (has(oldObject.data) ? oldObject.data : {})) || variables.isPolicyAdmin"
+      messageExpression: request.userInfo.username + ' may not set the address or the CA of the gateway, because clients send their tokens there; change the chart values gateway.url and gateway.tls instead'
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: KRUNTIMES_NAME-gateway-address
+spec:
+  policyName: KRUNTIMES_NAME-gateway-address
   validationActions:
     - Deny

@@ -1,0 +1,56 @@
+/** Evaluates an admission policy the way an API server does. */
+import { compileCel } from "#apiserver/cel/compile.ts";
+import { CelError } from "#apiserver/cel/errors.ts";
+import { dyn } from "#apiserver/cel/types.ts";
+import { admissionPolicies } from "#machines/policies.ts";
+
+const controller = "system:serviceaccount:kruntimes:controller";
+const policies = admissionPolicies({
+  scheduler: "system:serviceaccount:kruntimes:scheduler",
+  controller,
+  release: { namespace: "kruntimes", name: "k" },
+});
+
+export interface Write {
+  readonly operation?: "CREATE" | "UPDATE" | "DELETE";
+  readonly resource: string;
+  readonly namespace?: string;
+  readonly username?: string;
+  /** The Pod that the requester's token is bound to; `null` for none. */
+  readonly pod?: { readonly name: string; readonly uid: string } | null;
+  /** The result of the permission checks in the policy's variables. */
+  readonly isAuthorized?: boolean;
+  readonly object?: object;
+  readonly oldObject?: object;
+}
+
+/** Returns the messages of the validations that fail. Match conditions that check a permission count as met. */
+export function refusals(name: string, write: Write): string[] {
+  const { operation = "CREATE", resource, namespace = "n", username = controller, isAuthorized = false } = write;
+  const { pod = { name: "own-pod", uid: "own-uid" }, object = null, oldObject = null } = write;
+  const policy = policies.find((each) => each.name === name);
+  if (policy === undefined) throw new RangeError(name);
+  const extra = pod && {
+    "authentication.kubernetes.io/pod-name": [pod.name],
+    "authentication.kubernetes.io/pod-uid": [pod.uid],
+  };
+  const request = { operation, namespace, resource: { resource }, userInfo: { username, ...(extra && { extra }) } };
+  const names = { request: dyn, object: dyn, oldObject: dyn, variables: dyn };
+  const evaluate = (expression: string, variables: object): unknown => {
+    try {
+      return compileCel(expression, names).run([request, object, oldObject, variables]);
+    } catch (error) {
+      if (error instanceof CelError) return undefined;
+      throw error;
+    }
+  };
+  const asked = policy.matchConditions.filter(({ expression }) => !expression.includes("authorizer"));
+  if (asked.some(({ expression }) => evaluate(expression, {}) === false)) return [];
+  const variables: Record<string, unknown> = {};
+  for (const { name: variable, expression } of policy.variables) {
+    variables[variable] = expression.includes("authorizer") ? isAuthorized : evaluate(expression, variables);
+  }
+  return policy.validations
+    .filter(({ expression }) => evaluate(expression, variables) !== true)
+    .map(({ messageExpression }) => String(evaluate(messageExpression, variables)));
+}
