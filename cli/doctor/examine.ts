@@ -1,6 +1,7 @@
 import { StatusError } from "#kube/transport.ts";
 import { type Finding, type Patient, read } from "./finding.ts";
 import { apiServices, certificates, clocks, components, versions } from "./platform.ts";
+import { sessionRoles } from "./session-roles.ts";
 import { kinds, pools, storage, webhook } from "./work.ts";
 
 /** All findings, causes before their effects. A check that the cluster refuses does not end the others. */
@@ -10,7 +11,14 @@ export async function* examine(patient: Patient): AsyncGenerator<Finding & { rea
   const isInstalled = groups.some(({ name }) => name === "apiregistration.k8s.io");
   const checks = {
     kinds,
-    ...(isInstalled && { versions, components, certificates, APIServices: apiServices, clocks }),
+    ...(isInstalled && {
+      versions,
+      components,
+      certificates,
+      APIServices: apiServices,
+      clocks,
+      sessions: sessionRoles,
+    }),
     webhook,
     storage,
     Runtimes: pools,

@@ -1,7 +1,7 @@
 /** Checks of what the chart installs, and of the cluster below it. */
 import { X509Certificate } from "node:crypto";
 import { labels } from "#api/labels.ts";
-import type { Condition } from "#api/meta.ts";
+import type { Condition, ObjectMeta } from "#api/meta.ts";
 import { parseTime } from "#api/time.ts";
 import { conditionOf, leases, type PodTemplateSpec, secrets } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
@@ -12,7 +12,7 @@ interface Deployment {
   readonly status: { readonly readyReplicas?: number };
 }
 
-const deployments = (patient: Patient) =>
+export const deployments = (patient: Patient): Promise<(Deployment & { metadata: ObjectMeta })[]> =>
   list<Deployment>(patient, "/apis/apps/v1/deployments", `${labels.partOf}=kruntimes`);
 
 export const versions: Check = async (patient) => {

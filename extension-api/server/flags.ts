@@ -1,9 +1,15 @@
 import { installationFlag } from "#agent-link/flags.ts";
-import { parseStrings, servingFlagNames, servingFlags } from "#kube/process/flags.ts";
+import { choiceFlag, parseStrings, servingFlagNames, servingFlags } from "#kube/process/flags.ts";
 
 /** The command line of the run-extension-api, as the chart writes it. */
 export function parseFlags(args: readonly string[]) {
   const component = "run-extension-api";
-  const values = parseStrings(component, [...servingFlagNames, "installation"], args);
-  return { ...servingFlags(component, values, 8443), ...installationFlag(component, values.installation) };
+  const values = parseStrings(component, [...servingFlagNames, "installation", "sessions-require-create"], args);
+  const requireCreate = values["sessions-require-create"] ?? "false";
+  return {
+    ...servingFlags(component, values, 8443),
+    ...installationFlag(component, values.installation),
+    sessionsRequireCreate:
+      choiceFlag(component, "sessions-require-create", requireCreate, ["true", "false"]) === "true",
+  };
 }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { callerOf, type Peer } from "./identity.ts";
 
 const config = { ca: "", allowedNames: ["front-proxy"], username: ["x-remote-user"], group: ["x-remote-group"] };
-const headers = { "x-remote-user": "ann", "x-remote-group": "dev, ops" };
+const headers = { "x-remote-user": "ann", "x-remote-group": ["dev", "ops"] };
 const trusted = (name: string | undefined): Peer => ({ trusted: true, name });
 
 test("who asks is believed of the aggregation layer alone", () => {
@@ -11,9 +11,20 @@ test("who asks is believed of the aggregation layer alone", () => {
   expect(callerOf(trusted("any"), headers, { ...config, allowedNames: [] })).toEqual(ann);
 });
 
-test.each([["dev,ops"], ["dev , ops"], [["dev", "ops"]]])("%j are two groups", (groups) => {
-  const caller = callerOf(trusted("front-proxy"), { ...headers, "x-remote-group": groups }, config);
-  expect(caller.groups).toEqual(["dev", "ops"]);
+test("the caller has the same name, groups, UID and extra fields as in the API server", () => {
+  const sent = {
+    "x-remote-user": [Buffer.from("zoë").toString("latin1")],
+    "x-remote-group": ["cn=dev,system:masters"],
+    "x-remote-uid": ["42"],
+    "x-remote-extra-example.com%2fscopes": ["read", "write"],
+  };
+  const withExtra = { ...config, uid: ["x-remote-uid"], extraPrefix: ["x-remote-extra-"] };
+  expect(callerOf(trusted("front-proxy"), sent, withExtra)).toEqual({
+    user: "zoë",
+    groups: ["cn=dev,system:masters"],
+    uid: "42",
+    extra: { "example.com/scopes": ["read", "write"] },
+  });
 });
 
 test.each([

@@ -5,6 +5,9 @@ import type { RequestHeaders } from "./request-header.ts";
 export interface Caller {
   readonly user: string;
   readonly groups: readonly string[];
+  readonly uid?: string;
+  /** Some authorizers depend on these fields, for example for the scopes of a token. */
+  readonly extra?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** What is known of the other end of a connection. */
@@ -21,6 +24,7 @@ type Headers = Readonly<Record<string, string | readonly string[] | undefined>>;
  * Headers are believed only where the certificate of the connection is that of the API server's aggregation layer: everybody can send
  * headers.
  *
+ * @param headers with a list for each repeated header (`headersDistinct`), because the name of a group can contain a comma
  * @throws StatusError 401
  */
 export function callerOf(peer: Peer, headers: Headers, config: RequestHeaders): Caller {
@@ -37,13 +41,35 @@ export function callerOf(peer: Peer, headers: Headers, config: RequestHeaders): 
   }
   const [user] = present(headers, config.username);
   if (user === undefined) throw unauthorized(`the request names no user (${config.username.join(", ")})`);
-  // Node joins headers that come several times; names of groups have no commas.
-  const groups = present(headers, config.group).flatMap((value) => value.split(/\s*,\s*/));
-  return { user, groups };
+  const [uid] = present(headers, config.uid ?? []);
+  const extra = (config.extraPrefix ?? []).flatMap((prefix) =>
+    Object.keys(headers)
+      .filter((name) => name.startsWith(prefix))
+      .map((name) => [percentDecode(name.slice(prefix.length)), present(headers, [name])] as const),
+  );
+  return {
+    user,
+    groups: present(headers, config.group),
+    ...(uid !== undefined && { uid }),
+    ...(extra.length > 0 && { extra: Object.fromEntries(extra) }),
+  };
 }
 
+/** The API server sends UTF-8, and Node decodes headers as Latin-1. */
 function present(headers: Headers, names: readonly string[]): readonly string[] {
-  return names.flatMap((name) => headers[name] ?? []).filter(Boolean);
+  return names
+    .flatMap((name) => headers[name] ?? [])
+    .filter(Boolean)
+    .map((value) => Buffer.from(value, "latin1").toString());
+}
+
+/** Keeps a malformed key as it is, like Kubernetes does. */
+function percentDecode(key: string): string {
+  try {
+    return decodeURIComponent(key);
+  } catch {
+    return key;
+  }
 }
 
 const unauthorized = (message: string) => new StatusError(failure(401, "Unauthorized", message));

@@ -21,6 +21,7 @@ import { parseFlags } from "./flags.ts";
 import { serveApi } from "./https-server.ts";
 import { addLogRoutes } from "./log-routes.ts";
 import type { RequestHeaders } from "./request-header.ts";
+import { requireCreate } from "./session-permission.ts";
 import { addSessionRoutes } from "./session-routes.ts";
 import { watchRequestHeaders } from "./watched-config.ts";
 
@@ -82,7 +83,7 @@ export async function main(args: readonly string[]): Promise<void> {
     logger,
     onAnswer: (code) => counters.answered(code),
     routes: (app) => {
-      addSessionRoutes(app, sessions);
+      addSessionRoutes(app, sessions, flags.sessionsRequireCreate ? requireCreate(client.transport) : undefined);
       addLogRoutes(app, {
         service,
         clock,

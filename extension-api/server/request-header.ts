@@ -12,6 +12,9 @@ export interface RequestHeaders {
   /** Names of headers, in lower case. */
   readonly username: readonly string[];
   readonly group: readonly string[];
+  readonly uid?: readonly string[];
+  /** Prefixes of the headers that carry the extra fields of the user. */
+  readonly extraPrefix?: readonly string[];
 }
 
 /** @throws Error that names the member at fault */
@@ -33,6 +36,8 @@ export function parseRequestHeaders({ data = {} }: ConfigMap): RequestHeaders {
     allowedNames: list(data, "requestheader-allowed-names"),
     username,
     group: headers("requestheader-group-headers"),
+    uid: headers("requestheader-uid-headers"),
+    extraPrefix: headers("requestheader-extra-headers-prefix"),
   };
 }
 

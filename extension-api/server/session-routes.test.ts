@@ -8,11 +8,13 @@ import { SessionRelay } from "#agent-link/session-relay.ts";
 import { runs } from "#api/resources.ts";
 import { sessionPath, sessionProtocol, sessionsRoot } from "#api/session-api.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
+import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { serveServices } from "#runtime/agent/service-port.ts";
 import { SessionStage } from "#runtime/testing/session-stage.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { ExtensionServer, frontProxy } from "#test/support/extension-server.ts";
 import { LogWorld } from "#test/support/log-world.ts";
+import { requireCreate } from "./session-permission.ts";
 import { addSessionRoutes } from "./session-routes.ts";
 
 test("a WebSocket of the API server is carried to the agent of the session, in both directions", async () => {
@@ -50,3 +52,38 @@ test("a WebSocket of the API server is carried to the agent of the session, in b
   expect([refused.status().status, refused.headers.connection]).toEqual(["Failure", "close"]);
   expect((await api.ask(sessionsRoot)).code).toBe(200);
 });
+
+test.each([
+  ["allows", { allowed: true }, 404],
+  ["denies", { allowed: false }, 403],
+  ["does not answer", undefined, 503],
+])(
+  "a connection that requires create is relayed only if the review allows it: the API server %s",
+  async (_, status, code) => {
+    const plane = new ControlPlane();
+    const api = new ExtensionServer();
+    onTestFinished(async () => {
+      await api.stop();
+      plane.stop();
+    });
+    const reviews: unknown[] = [];
+    const request = async ({ body }: ApiRequest) => {
+      reviews.push(body);
+      return { status };
+    };
+    const relay = new SessionRelay(plane.client, () => expect.unreachable());
+    const authorize = requireCreate({ request } as Transport);
+    await api.start(new LogWorld("pods/log"), undefined, (app) => addSessionRoutes(app, relay, authorize));
+    const headers = {
+      "x-remote-user": "ada",
+      "x-remote-group": "cn=dev,ou=teams",
+      connection: "Upgrade",
+      upgrade: "websocket",
+      "sec-websocket-key": `${"a".repeat(22)}==`,
+      "sec-websocket-protocol": sessionProtocol,
+    };
+    expect((await api.ask(sessionPath("default", "missing"), { headers })).code).toBe(code);
+    const resourceAttributes = { verb: "create", subresource: "session", namespace: "default", name: "missing" };
+    expect(reviews).toMatchObject([{ spec: { user: "ada", groups: ["cn=dev,ou=teams"], resourceAttributes } }]);
+  },
+);

@@ -3,15 +3,22 @@ import { sessionsRoot, sessionsVersion } from "#api/session-api.ts";
 import { routeUpgrades, takeOver } from "#kube/process/route-upgrades.ts";
 import { groups } from "../groups.ts";
 import type { Api } from "./https-server.ts";
+import type { AuthorizeSession } from "./session-permission.ts";
 
-/** The Session API. The API server has authorised `get` on `runs/session` before it passes a request on. */
-export function addSessionRoutes(api: Api, sessions: SessionRelay): void {
+/**
+ * The Session API. The API server has authorized `get` on `runs/session` before it passes a request on.
+ *
+ * @param authorize an additional check for each connection
+ */
+export function addSessionRoutes(api: Api, sessions: SessionRelay, authorize?: AuthorizeSession): void {
   routeUpgrades(api.server);
   api.addHook("preClose", async () => sessions.close());
   for (const [path, document] of Object.entries(groups.sessions.discovery)) api.get(path, () => document);
   api.get<{ Params: { namespace: string; name: string } }>(
     `${sessionsRoot}/${sessionsVersion}/namespaces/:namespace/runs/:name/session`,
-    ({ params, headers, caller }, reply) =>
-      sessions.relay({ ...params, headers, user: caller.user }, () => takeOver(reply.hijack().raw)),
+    async ({ params, headers, caller }, reply) => {
+      await authorize?.(caller, params);
+      await sessions.relay({ ...params, headers, user: caller.user }, () => takeOver(reply.hijack().raw));
+    },
   );
 }

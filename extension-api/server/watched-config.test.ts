@@ -47,6 +47,8 @@ test("how the aggregation layer proves itself is read from its ConfigMap, and ag
     allowedNames: ["front-proxy-client"],
     username: ["x-remote-user"],
     group: ["x-remote-group"],
+    uid: [],
+    extraPrefix: ["x-remote-extra-"],
   });
   const change = (next: Record<string, string>) => client.of(configMaps).patch(metadata, { data: next });
   await change({ "requestheader-client-ca-file": pem("front") + pem("next") });

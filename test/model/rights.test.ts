@@ -5,6 +5,7 @@ import { tlsLink } from "#agent-link/links.ts";
 import { keptLogs } from "#extension-api/kept-logs/kept-logs.ts";
 import { clusterRuns } from "#extension-api/pod-logs/cluster-runs.ts";
 import { podLogs } from "#extension-api/pod-logs/pod-logs.ts";
+import { requireCreate } from "#extension-api/server/session-permission.ts";
 import { AccessControl } from "#gateway/access/access.ts";
 import { tokenReviews } from "#gateway/access/token-review.ts";
 import { FunctionPlaces } from "#gateway/functions/places.ts";
@@ -108,6 +109,8 @@ test("the run-extension-api may do what its code asks for, and nothing else", as
   });
   const wanted = { namespace, runtime: "r", runUid: "u", pod: "gone", from: 1, to: 1, endedMs: 0 };
   await expect(keptLogs({ ...deps, link }).open(wanted, signal)).rejects.toThrow("has not told its address");
+  const session = { namespace, name: "a" };
+  await expect(requireCreate(deps.client.transport)({ user: "ann", groups: [] }, session)).rejects.toThrow("check");
   await warn(deps, asked);
   expect(sorted(asked)).toEqual(
     sorted([...chartRights("rbac/run-extension-api.yaml"), ...chartRights("_caller-keys.tpl")]),

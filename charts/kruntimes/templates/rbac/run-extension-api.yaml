@@ -13,6 +13,12 @@
 - apiGroups: [kruntimes.io]
   resources: [runs]
   verbs: [get, list, watch]
+{{- if include "kruntimes.sessionsRequireCreate" . }}
+# To check that a caller has the verb create on runs/session.
+- apiGroups: [authorization.k8s.io]
+  resources: [subjectaccessreviews]
+  verbs: [create]
+{{- end }}
 {{- end -}}
 {{- define "kruntimes.extensionApi.ownRules" -}}
 # To warn of the end of its certificate.

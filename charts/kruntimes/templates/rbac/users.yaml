@@ -34,10 +34,10 @@ rules:
   - apiGroups: [kruntimes.io]
     resources: [runs]
     verbs: [call]
-  # To work in sessions.
+  # To work in sessions. create is required when sessions.requireCreate is set.
   - apiGroups: [sessions.kruntimes.io]
     resources: [runs/session]
-    verbs: [get]
+    verbs: [get, create]
   - apiGroups: [kruntimes.io]
     resources: [runtimes/scale]
     verbs: [get, update, patch]

@@ -1,5 +1,8 @@
 {{- if .Values.runExtensionAPI.enabled }}
 {{- $args := list "--port=8443" "--probe-port=8080" "--tls-cert-file=/tls/tls.crt" "--tls-key-file=/tls/tls.key" (include "kruntimes.installationFlag" .) }}
+{{- if include "kruntimes.sessionsRequireCreate" . }}
+{{- $args = append $args "--sessions-require-create=true" }}
+{{- end }}
 {{- $ports := list (dict "name" "api" "containerPort" 8443) }}
 {{- $volumes := list (dict "name" "tls" "secret" (dict "secretName" (include "kruntimes.extensionApi.secret" .))) }}
 {{- $mounts := list (dict "name" "tls" "mountPath" "/tls" "readOnly" true) }}
