@@ -44,6 +44,12 @@ export const annotations = {
   endpoint: "kruntimes.io/endpoint",
   /** On a Runtime: until then (RFC 3339) it has a Pod that reads its store and does nothing else. */
   readUntil: "kruntimes.io/read-until",
+  /** On the ServiceAccount of a Runtime: the keys of the annotations that the controller set, separated by commas. */
+  managedAnnotations: "kruntimes.io/managed-annotations",
+  /** On a Runtime Pod: a hash of `spec.serviceAccount.annotations`. */
+  serviceAccountHash: "kruntimes.io/service-account-hash",
+  /** EKS gives the identity of a Pod to all its containers except those listed here (amazon-eks-pod-identity-webhook). */
+  skipContainers: "eks.amazonaws.com/skip-containers",
   /** Kubernetes: of the Pods of a ReplicaSet those with the lowest cost go first. */
   deletionCost: "controller.kubernetes.io/pod-deletion-cost",
   /** Cluster autoscaler: whether a Pod may be moved by deleting it. */

@@ -3,6 +3,7 @@ import { S3Client } from "@aws-sdk/client-s3";
 import type { Clock } from "#kube/ports.ts";
 import { StoreRefusedError } from "#stores/port.ts";
 import type { BucketSpec } from "./place.ts";
+import { explainCredentialErrors, podCredentials } from "./pod-credentials.ts";
 
 export interface ClientOptions {
   readonly spec: BucketSpec;
@@ -32,10 +33,11 @@ export function createS3Client({ spec, clock, secret, stallMs = 30_000 }: Client
       ...(caBundle !== undefined && { httpsAgent: { ca: caBundle } }),
     },
     // The SDK keeps credentials until they expire: these are read again for each request, so a rotation needs no restart.
-    ...(secret && {
-      credentials: async () => ({ ...credentialsIn(await secret(), spec), expiration: new Date(clock.now()) }),
-    }),
+    ...(secret
+      ? { credentials: async () => ({ ...credentialsIn(await secret(), spec), expiration: new Date(clock.now()) }) }
+      : podCredentials(process.env)),
   });
+  if (secret === undefined) explainCredentialErrors(client, spec.bucket, process.env);
   client.middlewareStack.add(
     (next, { commandName }) =>
       (args) => {

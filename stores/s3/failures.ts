@@ -24,6 +24,24 @@ const failures: readonly Failure[] = [
     says: (from) => `does not know the credentials; correct ${from}`,
   },
   {
+    codes: /^KMS\.AccessDenied/,
+    isFinal: true,
+    says: (from) =>
+      `is encrypted with a KMS key that denies access; allow ${from} kms:GenerateDataKey and kms:Decrypt on the key`,
+  },
+  {
+    codes: /^KMS\.(Disabled|NotFound|(KMS)?InvalidState|InvalidKeyUsage)/,
+    isFinal: true,
+    says: () =>
+      "is encrypted with a KMS key that is disabled, deleted or unsuitable; enable the key, or correct the bucket's default encryption",
+  },
+  {
+    codes: /^KMS\./,
+    isFinal: false,
+    says: () =>
+      "cannot use its KMS key at the moment; check the key and the request quota of KMS, or enable an S3 Bucket Key",
+  },
+  {
     codes: /^(AccessDenied|AllAccessDisabled|403)$/,
     isFinal: true,
     says: (from) => `denies access; allow ${from} to list the bucket and to get, put and delete its objects`,
@@ -43,12 +61,6 @@ const failures: readonly Failure[] = [
     isFinal: true,
     says: () =>
       `shows a certificate that is not trusted; check ${field}.endpoint of the Runtime, and give its authority in caBundle`,
-  },
-  {
-    codes: /^CredentialsProviderError$/,
-    isFinal: true,
-    says: () =>
-      `needs credentials, and the Pod got none; set ${field}.credentialsSecretName of the Runtime, or give its ServiceAccount a role`,
   },
   {
     codes: /^(ExpiredToken|TokenRefreshRequired)$/,
@@ -72,9 +84,15 @@ const failures: readonly Failure[] = [
 export const httpCodeOf = (error: unknown): number | undefined =>
   (error as { $metadata?: { httpStatusCode?: number } } | undefined)?.$metadata?.httpStatusCode;
 
+/** S3 reports a missing KMS permission as a plain AccessDenied. Only the message names the KMS action. */
+function errorCodeOf(error: unknown): string | undefined {
+  const { name, code = name, message = "" } = error as { name?: string; code?: string; message?: string };
+  return code === "AccessDenied" && /\bkms:[A-Z]/.test(message) ? "KMS.AccessDenied" : code;
+}
+
 /** The object is not there, while its bucket is. */
 export const isMissing = (error: unknown): boolean =>
-  error instanceof Error && httpCodeOf(error) === 404 && error.name !== "NoSuchBucket";
+  error instanceof Error && httpCodeOf(error) === 404 && !/^(NoSuchBucket$|KMS\.)/.test(error.name);
 
 /**
  * What a Run is told of an error of the SDK: one sentence with what to do. Of the server's own words only the code is repeated,
@@ -82,8 +100,9 @@ export const isMissing = (error: unknown): boolean =>
  */
 export function storeError(error: unknown, { bucket, credentialsSecretName }: BucketSpec): StoreUnavailableError {
   if (error instanceof StoreUnavailableError) return error;
-  const { name, code = name } = error as { name?: string; code?: string };
-  const codes = [code, httpCodeOf(error)].flatMap((one) => (one === undefined ? [] : [String(one).slice(0, 64)]));
+  const codes = [errorCodeOf(error), httpCodeOf(error)].flatMap((one) =>
+    one === undefined ? [] : [String(one).slice(0, 64)],
+  );
   const [known] = codes.flatMap((one) => failures.filter((failure) => failure.codes.test(one)));
   const from = credentialsSecretName === undefined ? "the identity of the Pod" : `Secret ${credentialsSecretName}`;
   const says =

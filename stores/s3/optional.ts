@@ -3,7 +3,7 @@ import { httpCodeOf } from "./failures.ts";
 /** How servers say that they do not know a request. */
 const unknown: ReadonlySet<number | undefined> = new Set([400, 403, 405, 501]);
 /** The same codes, from one that has understood it. */
-const understood = /Digest|Mismatch|Token|Time/;
+const understood = /Digest|Mismatch|Token|Time|^KMS\./;
 
 /** Whether the server does not know the request, or does not grant it. */
 export const isUnsupported = (error: unknown): boolean =>

@@ -1,5 +1,6 @@
 import { stableJson } from "#api/json.ts";
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
+import { annotations } from "#api/labels.ts";
 import { podPaths, podVolumes } from "#api/pod-layout.ts";
 import type { StorePlace } from "#stores/place.ts";
 
@@ -7,9 +8,6 @@ export type BucketSpec = NonNullable<ArtifactStoreSpec["s3"]>;
 
 /** The prefix without slashes at its ends; empty for none. */
 export const prefixOf = (s3: BucketSpec | undefined): string => (s3?.prefix ?? "").replace(/^\/+|\/+$/g, "");
-
-/** EKS gives the identity of a Pod to all its containers but those that are named here (amazon-eks-pod-identity-webhook). */
-const skipContainers = "eks.amazonaws.com/skip-containers";
 
 /** A bucket. */
 export const s3Place: StorePlace = {
@@ -32,7 +30,7 @@ export const s3Place: StorePlace = {
         args: [bucket],
         volumes: [],
         mounts: [],
-        annotations: (others) => ({ [skipContainers]: others.join(",") }),
+        annotations: (others) => ({ [annotations.skipContainers]: others.join(",") }),
       };
     }
     const name = podVolumes.storeCredentials;

@@ -1,8 +1,5 @@
 import { createHash, randomBytes } from "node:crypto";
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { readAll } from "#files/bytes.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import { loopbackCertificate } from "#kube/tls/certificate.ts";
@@ -22,7 +19,6 @@ beforeEach(async () => {
   s3 = await ScriptedS3.start();
 });
 afterEach(async () => {
-  vi.unstubAllEnvs();
   await s3[Symbol.asyncDispose]();
 });
 
@@ -64,6 +60,14 @@ describe("faults", () => {
     ["no bucket", refusal(404, "NoSuchBucket"), false, /^bucket artifacts does not exist; create it/],
     ["no right", refusal(403, "AccessDenied"), false, /denies access; allow Secret s3 to list/],
     ["a wrong key", refusal(403, "SignatureDoesNotMatch", keys.AWS_ACCESS_KEY_ID), false, /correct Secret s3/],
+    [
+      "a missing KMS permission",
+      refusal(403, "AccessDenied", "not authorized to perform: kms:Decrypt"),
+      false,
+      /allow Secret s3 kms:GenerateDataKey and kms:Decrypt/,
+    ],
+    ["a disabled KMS key", refusal(400, "KMS.DisabledException"), false, /KMS key that is disabled.*enable the key/],
+    ["KMS throttling", refusal(400, "KMS.ThrottlingException"), true, /request quota of KMS/],
     ["a full quota", refusal(403, "QuotaExceeded"), false, /is full; raise its quota/],
     ["an expired token", refusal(400, "ExpiredToken"), true, /has expired; renew Secret s3/],
     ["a wrong digest", "damage", true, /got other bytes than were sent/],
@@ -158,6 +162,16 @@ describe("providers", () => {
     expect(s3.uploads.size).toBe(0);
   });
 
+  test("a KMS error is not mistaken for a server that does not support checksums", async () => {
+    const store = open();
+    s3.fail("PutObject", refusal(400, "KMS.KeyUnavailableException"), 1);
+    await expect(put(store)).rejects.toThrow("KMS key");
+    await put(store);
+    expect(s3.requests.findLast(({ operation }) => operation === "PutObject")?.headers).toHaveProperty(
+      "x-amz-checksum-sha256",
+    );
+  });
+
   test("a server without batches and lists of uploads has its objects deleted one by one", async () => {
     await put(open());
     s3.script = ({ operation }) =>
@@ -228,18 +242,6 @@ describe("credentials", () => {
     await expect(open({ spec: { bucket, endpoint: s3.endpoint, prefix: "other" } }).open(ref)).rejects.toThrow(
       "the same artifactStore",
     );
-  });
-
-  test("without a Secret they are those of the Pod, as EKS Pod Identity hands them out", async () => {
-    const granted = { AccessKeyId: "of-the-pod", SecretAccessKey: "s", Token: "t", Expiration: "2100-01-01T00:00:00Z" };
-    await using identity = createServer((_, response) => response.end(JSON.stringify(granted))).listen(0, "127.0.0.1");
-    await once(identity, "listening");
-    for (const name of Object.keys(process.env)) if (name.startsWith("AWS_")) vi.stubEnv(name, undefined);
-    for (const name of ["AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE"]) vi.stubEnv(name, "/dev/null");
-    vi.stubEnv("AWS_EC2_METADATA_DISABLED", "true");
-    vi.stubEnv("AWS_CONTAINER_CREDENTIALS_FULL_URI", `http://127.0.0.1:${(identity.address() as AddressInfo).port}`);
-    await put(createS3Store({ spec: { bucket, endpoint: s3.endpoint }, owner, clock: systemClock }));
-    expect(signer()).toBe("of-the-pod");
   });
 
   test("a server with an authority of its own is trusted by caBundle only", async () => {
