@@ -8,6 +8,7 @@ import { moveCheck, writerTables } from "./lib/move-policy.ts";
 import { uniteWriters } from "./lib/union.ts";
 import { agentLeasePolicy, childrenPolicy, controllerPolicies } from "./ownership-policies.ts";
 import { released } from "./released.ts";
+import { serviceAccountPolicy } from "./service-account-policy.ts";
 
 /** How the identities of an installation are known. */
 export interface Identities {
@@ -48,6 +49,7 @@ export function admissionPolicies(identities: Identities): readonly AdmissionPol
     ),
     ...controllerPolicies(identities.controller),
     ...endpointPolicies(identities.release),
+    serviceAccountPolicy,
   ];
 }
 

@@ -234,6 +234,20 @@ export const RuntimeSpec = Type.Object(
     ),
     workspace: Type.Optional(Workspace),
     artifactStore: Type.Optional(ArtifactStore),
+    serviceAccount: Type.Optional(
+      Type.Object(
+        {
+          annotations: Type.Optional(
+            MapOf(Type.String({ maxLength: 2048 }), {
+              description:
+                "Annotations of the ServiceAccount, for example `eks.amazonaws.com/role-arn`. Setting them requires permission to patch the ServiceAccount. A change replaces the Pods.",
+              maxProperties: 32,
+            }),
+          ),
+        },
+        { description: "Settings of the ServiceAccount `runtime-NAME`, which the controller creates for the Pods." },
+      ),
+    ),
     secrets: Type.Optional(NameList("Secrets that Runs may reference; mounted into the agent only.")),
     configMaps: Type.Optional(NameList("ConfigMaps that Runs may reference; mounted into the agent only.")),
     drain: Type.Optional(

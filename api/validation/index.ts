@@ -29,6 +29,7 @@ import { runtimeContainers } from "./runtime-containers.ts";
 import { runtimeDurations } from "./runtime-durations.ts";
 import { runtimeIdentity } from "./runtime-identity.ts";
 import { runtimePod } from "./runtime-pod.ts";
+import { runtimeServiceAccount } from "./runtime-service-account.ts";
 import { runtimeVolumes } from "./runtime-volumes.ts";
 import { specDepth, specSize } from "./size.ts";
 import { workflowRunDurations } from "./workflow-run-durations.ts";
@@ -51,6 +52,7 @@ const runtimeRules: readonly Rule<Runtime>[] = [
   runtimePod,
   runtimeVolumes,
   runtimeIdentity,
+  runtimeServiceAccount,
   runtimeBucket,
   runtimeCapacity,
   runtimeDurations,

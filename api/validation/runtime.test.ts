@@ -31,6 +31,18 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
     ),
     refused: [],
   },
+  "a role for the ServiceAccount": {
+    object: runtime({ serviceAccount: { annotations: { "eks.amazonaws.com/role-arn": "arn", Note_1: "" } } }),
+    refused: [],
+  },
+  "ServiceAccount annotations that are malformed, reserved or could expose the agent's token": {
+    object: runtime({
+      serviceAccount: { annotations: { "a,b": "", "kruntimes.io/x": "", "eks.amazonaws.com/audience": "api" } },
+    }),
+    refused: ["a,b", "kruntimes.io/x", "eks.amazonaws.com/audience"].map(
+      (key) => `spec.serviceAccount.annotations[${key}]`,
+    ),
+  },
   "another first container": {
     object: runtime({ template: { spec: { containers: [{ name: "main", image: "x" }, container] } } }),
     refused: [`${spec}.containers[0].name`],

@@ -47,6 +47,9 @@ runtimes:
     # Names of Secrets and ConfigMaps of this namespace that Runs may refer to.
     secrets: []
     configMaps: []
+    # Annotations of the ServiceAccount runtime-NAME, for example { eks.amazonaws.com/role-arn: ARN }.
+    serviceAccount:
+      annotations: {}
     # How long a Pod that is replaced may keep its work.
     drainTimeout: 5m
     env: []

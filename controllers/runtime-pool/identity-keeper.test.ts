@@ -32,8 +32,8 @@ async function arrange(before: (client: ReturnType<typeof createClient>) => Prom
   const keeper = createIdentityKeeper(deps, { agentRole: "kruntimes-agent" }, (key) => woken.push(key));
   keeper.start(life.signal);
   await clock.elapse(100);
-  const ensure = async () => {
-    const problem = await keeper.ensure(runtime, life.signal);
+  const ensure = async (change: Partial<Runtime["spec"]> = {}) => {
+    const problem = await keeper.ensure({ ...runtime, spec: { ...runtime.spec, ...change } }, life.signal);
     await clock.elapse(100);
     return problem;
   };
@@ -101,6 +101,26 @@ test("what was changed or deleted wakes the Runtime and is put right", async () 
   expect((await client.of(roleBindings).get(ref)).subjects).toHaveLength(1);
 });
 
+test("annotations of the ServiceAccount follow the Runtime, survive its recreation, and leave other annotations alone", async () => {
+  const { api, client, clock, ensure } = await arrange();
+  const accounts = client.of(serviceAccounts);
+  const apply = async (annotations: Record<string, string>) => {
+    await clock.elapse(1000);
+    expect(await ensure({ serviceAccount: { annotations } })).toBeUndefined();
+    return (await accounts.get(ref)).metadata.annotations;
+  };
+  const managed = "kruntimes.io/managed-annotations";
+  expect(await apply({ role: "a", note: "n" })).toEqual({ role: "a", note: "n", [managed]: "note,role" });
+  await accounts.delete(ref);
+  expect(await apply({ role: "a", note: "n" })).toMatchObject({ role: "a", note: "n" });
+  await accounts.patch(ref, { metadata: { annotations: { manual: "m" } } });
+  expect(await apply({ role: "b" })).toEqual({ role: "b", manual: "m", [managed]: "role" });
+  const before = writes(api);
+  await apply({ role: "b" });
+  expect(writes(api)).toBe(before);
+  expect(await apply({})).toEqual({ manual: "m" });
+});
+
 test("a binding to another role is replaced, because its role cannot be changed", async () => {
   const { client, clock, ensure } = await arrange();
   await ensure();
@@ -122,7 +142,9 @@ test.each([
   await release();
   expect(await ensure()).toEqual({
     reason: "NameCollision",
-    message: "ServiceAccount runtime-bash does not belong to this Runtime; delete it, or give the Runtime another name",
+    message: expect.stringMatching(
+      /^ServiceAccount runtime-bash does not belong to this Runtime; delete it.*eksctl.*spec.serviceAccount.annotations/,
+    ),
   });
   expect((await client.of(serviceAccounts).get(ref)).metadata.ownerReferences).toBeUndefined();
   await expect(client.of(roleBindings).get(ref)).rejects.toMatchObject({ code: 404 });

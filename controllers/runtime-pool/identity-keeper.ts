@@ -12,6 +12,7 @@ import { isAlreadyExists } from "#kube/transport.ts";
 import { heldBy, identityName, isLeftOver, networkPolicyOf, roleBindingOf, serviceAccountOf } from "./identity.ts";
 import type { ClusterSettings } from "./on-cluster.ts";
 import { type Problem, refusal } from "./problem.ts";
+import { staleAnnotations } from "./service-account-annotations.ts";
 
 /** Keeps what the Pods of a Runtime need beside them as it should be. */
 export interface IdentityKeeper {
@@ -86,12 +87,13 @@ function createPart<T extends KubeObject>(
     }
     // What is left over is taken over: Pods of the Runtime that had the name before may still need it.
     if (!controllerOf(live).includes(runtime.metadata.uid) && !isLeftOver(live, agentRole)) return collision(object);
-    if (contains(live, object)) return undefined;
+    const stale = staleAnnotations(live, object);
+    if (contains(live, object) && Object.keys(stale).length === 0) return undefined;
     if (isReplaced(live, object)) {
       await remove(live);
       informer.noteWrite(await api.create(object));
     } else {
-      informer.noteWrite(await api.patch(object.metadata, withVersion(object, live)));
+      informer.noteWrite(await api.patch(object.metadata, patchOf(object, live, stale)));
     }
     return undefined;
   }
@@ -104,7 +106,7 @@ function createPart<T extends KubeObject>(
 
   const collision = ({ metadata: { name } }: New<KubeObject>): Problem => ({
     reason: "NameCollision",
-    message: `${resource.kind} ${name} does not belong to this Runtime; delete it, or give the Runtime another name`,
+    message: `${resource.kind} ${name} does not belong to this Runtime; delete it, or give the Runtime another name${resource.kind === serviceAccounts.kind ? eksctlAdvice : ""}`,
   });
 
   return {
@@ -133,12 +135,23 @@ function createPart<T extends KubeObject>(
   };
 }
 
+const eksctlAdvice =
+  ". If eksctl created it for an IAM role, copy its annotation eks.amazonaws.com/role-arn to spec.serviceAccount.annotations," +
+  " delete it with kubectl, and use eksctl create iamserviceaccount --role-only in future";
+
 /** The role of a binding can never be changed. */
 const isReplaced = (live: object, wanted: object): boolean =>
   "roleRef" in live && "roleRef" in wanted && !contains(live.roleRef, wanted.roleRef);
 
-function withVersion(object: New<KubeObject>, { metadata: { uid, resourceVersion } }: KubeObject): object {
-  return { ...object, metadata: { ...object.metadata, uid, resourceVersion } };
+function patchOf(object: New<KubeObject>, { metadata: { uid, resourceVersion } }: KubeObject, stale: object): object {
+  const annotations = { ...object.metadata.annotations, ...stale };
+  const metadata = {
+    ...object.metadata,
+    uid,
+    resourceVersion,
+    ...(Object.keys(annotations).length > 0 && { annotations }),
+  };
+  return { ...object, metadata };
 }
 
 /** Whether all that is wanted is there; what others added, defaults for example, does not matter. */

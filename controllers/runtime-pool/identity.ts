@@ -12,6 +12,7 @@ import {
   type RoleBinding,
   type ServiceAccount,
 } from "#kube/builtin.ts";
+import { serviceAccountAnnotations } from "./service-account-annotations.ts";
 
 /** Name of the objects that the Pods of a Runtime need beside them. */
 export const identityName = (runtime: string): string => `runtime-${runtime}`;
@@ -52,7 +53,11 @@ export const isLeftOver = ({ metadata: { ownerReferences = [] } }: KubeObject, a
 
 /** The identity of the agents of one Runtime. No Pod gets its token by itself: the template mounts it into the agent. */
 export function serviceAccountOf(runtime: Runtime): New<ServiceAccount> {
-  return { metadata: metadataOf(runtime), automountServiceAccountToken: false };
+  const annotations = serviceAccountAnnotations(runtime);
+  return {
+    metadata: { ...metadataOf(runtime), ...(annotations && { annotations }) },
+    automountServiceAccountToken: false,
+  };
 }
 
 /** What these agents may do, in their namespace only. */

@@ -8,6 +8,7 @@ import { storeAccess } from "#stores/places.ts";
 import { identityName } from "./identity.ts";
 import { agentOnCluster, type ClusterSettings, clusterVolumes, drainHook, platformContainer } from "./on-cluster.ts";
 import { references } from "./references.ts";
+import { podAnnotations } from "./service-account-annotations.ts";
 
 /** What the operator chooses for all pools. */
 export interface PoolSettings {
@@ -43,6 +44,8 @@ export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTempla
   const metadata = (template.metadata ?? {}) as NonNullable<PodTemplateSpec["metadata"]>;
   const [runtimeContainer, ...others] = user.containers;
   if (runtimeContainer === undefined) throw new Error(`Runtime ${runtime.metadata.name} has no container`);
+  const userContainers = [...(user.initContainers ?? []), ...user.containers];
+  const allButAgent = [podContainers.injector, ...userContainers.map(({ name }) => name)];
   return {
     metadata: {
       labels: {
@@ -56,11 +59,9 @@ export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTempla
       },
       annotations: {
         [annotations.safeToEvict]: "false",
+        ...podAnnotations(runtime, allButAgent),
         ...metadata.annotations,
-        ...storeAccess(runtime.spec.artifactStore)?.annotations?.([
-          podContainers.injector,
-          ...[...(user.initContainers ?? []), ...user.containers].map(({ name }) => name),
-        ]),
+        ...storeAccess(runtime.spec.artifactStore)?.annotations?.(allButAgent),
         [annotations.capacity]: stableJson(capacityOf(runtime.spec) ?? {}),
       },
     },

@@ -150,3 +150,25 @@ test("an agent writes the Lease of its Runtime and no other", () => {
   expect(write("own-pod")).toEqual([]);
   expect(write("leader")).toEqual(["an agent may write only the Lease of its Runtime and that of its Pod, not leader"]);
 });
+
+const annotated = (annotations?: object) => ({
+  metadata: { name: "bash" },
+  spec: annotations === undefined ? {} : { serviceAccount: { annotations } },
+});
+const changed = (from: object | undefined, to: object | undefined) =>
+  ({ operation: "UPDATE", oldObject: annotated(from), object: annotated(to) }) as const;
+
+test.each([
+  ["creating a Runtime with an annotation", { object: annotated({ role: "a" }) }, true],
+  ["adding an annotation", changed(undefined, { role: "a" }), true],
+  ["changing an annotation", changed({ role: "a" }, { role: "b" }), true],
+  ["creating a Runtime without annotations", { object: annotated() }, false],
+  ["keeping the annotations", changed({ role: "a" }, { role: "a" }), false],
+  ["removing an annotation", changed({ role: "a", note: "b" }, { role: "a" }), false],
+])("setting annotations of a ServiceAccount requires permission to patch it: %s", (_, change, needsPermission) => {
+  const write = { ...change, resource: "runtimes", username: "ann" };
+  expect(refusals("runtimes-service-account", write)).toEqual(
+    needsPermission ? [expect.stringContaining("requires the verb patch on ServiceAccount runtime-bash")] : [],
+  );
+  expect(refusals("runtimes-service-account", { ...write, isAuthorized: true })).toEqual([]);
+});

@@ -40,6 +40,11 @@ spec:
     filesystem: { volumeClaimName: {{ $.Values.artifacts.claimName }} }
     {{- end }}
   {{- end }}
+  {{- with ($runtime.serviceAccount).annotations }}
+  serviceAccount:
+    annotations:
+      {{- toYaml . | nindent 6 }}
+  {{- end }}
   {{- with $runtime.secrets }}
   secrets:
     {{- toYaml . | nindent 4 }}

@@ -386,6 +386,17 @@ spec:
                       type: integer
                       format: int64
                       minimum: 0
+                serviceAccount:
+                  description: Settings of the ServiceAccount `runtime-NAME`, which the controller creates for the Pods.
+                  type: object
+                  properties:
+                    annotations:
+                      description: Annotations of the ServiceAccount, for example `eks.amazonaws.com/role-arn`. Setting them requires permission to patch the ServiceAccount. A change replaces the Pods.
+                      type: object
+                      maxProperties: 32
+                      additionalProperties:
+                        type: string
+                        maxLength: 2048
                 secrets:
                   description: Secrets that Runs may reference; mounted into the agent only.
                   type: array

@@ -545,3 +545,42 @@ spec:
   policyName: KRUNTIMES_NAME-gateway-address
   validationActions:
     - Deny
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: KRUNTIMES_NAME-runtimes-service-account
+  annotations:
+    kruntimes.io/description: Setting spec.serviceAccount.annotations of a Runtime requires permission to patch its ServiceAccount.
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - kruntimes.io
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - runtimes
+  matchConditions:
+    - name: has-annotations
+      expression: has(object.spec.serviceAccount) && has(object.spec.serviceAccount.annotations)
+  variables:
+    - name: mayPatch
+      expression: authorizer.group('').resource('serviceaccounts').namespace(request.namespace).name('runtime-' + object.metadata.name).check('patch').allowed()
+  validations:
+    - expression: object.spec.serviceAccount.annotations.all(k, request.operation == 'UPDATE' && has(oldObject.spec.serviceAccount) && has(oldObject.spec.serviceAccount.annotations) && k in oldObject.spec.serviceAccount.annotations && object.spec.serviceAccount.annotations[k] == oldObject.spec.serviceAccount.annotations[k]) || variables.mayPatch
+      messageExpression: "request.userInfo.username + ' may not set spec.serviceAccount.annotations: this requires the verb patch on ServiceAccount runtime-' + object.metadata.name"
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: KRUNTIMES_NAME-runtimes-service-account
+spec:
+  policyName: KRUNTIMES_NAME-runtimes-service-account
+  validationActions:
+    - Deny
