@@ -119,8 +119,10 @@ console:
     clientID: ""
     # A Secret whose `client-secret` is that of the client; empty for a public one.
     existingSecret: ""
-    # Some issuers tell groups only when they are asked for them.
+    # Some issuers need `groups` to include groups, and most need `offline_access` to issue a refresh token (docs/console.md).
     scopes: [openid, profile, email]
+    # Additional parameters of the authorization request, for example { prompt: consent }.
+    authParams: {}
     # A ConfigMap with ca.crt, the authority of the issuer; empty when everybody trusts it.
     caConfigMap: ""
   session:
@@ -128,7 +130,7 @@ console:
     # upgrades; not for GitOps, where each rendering would make a new one and log everybody out.
     existingSecret: ""
 
-# The Runtime Gateway: functions and tasks for programs outside the cluster (docs/functions.md). All replicas work.
+# The Runtime Gateway: functions and tasks for programs outside the cluster (docs/gateway.md). All replicas work.
 gateway:
   enabled: false
   <<: *component

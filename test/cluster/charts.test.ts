@@ -89,9 +89,11 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
       gateway: {
         enabled: true,
         url: "https://runtimes.example.com",
+        allowedOrigins: ["https://app.example.com", "http://localhost:5173"],
         tls: { existingSecret: "gateway", caBundle: given.tls.caBundle },
       },
       agent: { imagePullSecrets: ["registry"], resources: { requests: { cpu: "10m" } } },
+      sessions: { requireCreate: true },
       rbac: { aggregateToDefaultRoles: false },
       podDisruptionBudgets: { enabled: false },
       networkPolicies: { metricsFrom: [], apiServerFrom: [{ ipBlock: { cidr: "10.0.0.10/32" } }] },
@@ -107,6 +109,7 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
       runtimes: {
         bash: {
           replicas: 0,
+          serviceAccount: { annotations: { "eks.amazonaws.com/role-arn": "arn:aws:iam::111122223333:role/artifacts" } },
           env: [{ name: "A", value: "b" }],
           nodeSelector: { disk: "ssd" },
           secrets: ["db"],

@@ -1,15 +1,16 @@
 /** Sessions on a real cluster: in the image of the platform, and by the rights of who uses them. */
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import type { Place } from "#client/place.ts";
 import { openSession } from "#client/sessions/open.ts";
 import { networkPolicies, pods } from "#kube/builtin.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
+import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { KrtUser } from "./krt.ts";
 import { bashRuntime, installPlatform, platformNamespace, podsOf, readyRuntime } from "./platform.ts";
 import { adminClient, type TestNamespace, testNamespace, untilGone } from "./support.ts";
-import { inSessions, onRuns, tokenWith } from "./users.ts";
+import { inSessions, onRuns, readAll, tokenWith } from "./users.ts";
 
 let namespace: TestNamespace;
 beforeAll(async () => {
@@ -58,6 +59,17 @@ test("get on runs/session of one name and get on runs is what it takes; without 
   expect(await exec("both", [one, onRuns("get")], other.run.name)).toMatchObject(denied(/runs\/session/));
   expect(await exec("reader", [onRuns("get", "list", "watch")], "mine")).toMatchObject(denied(/runs\/session/));
   expect(await exec("blind", [one], "mine")).toMatchObject(denied(/get.*runs/));
+});
+
+test("by default a role with get on everything can connect, and krt doctor names it", async () => {
+  await using session = await openSession({ runtime: "bash" }, place());
+  await using krt = await KrtUser.make(async () => ({ token: await tokenWith(namespace.name, "auditor", [readAll]) }));
+  expect((await krt.run(["session", "exec", "-n", namespace.name, session.run.name, "--", "echo", "in"])).stdout).toBe(
+    "in\n",
+  );
+  const { out } = await krtHere(inject("kubeconfig"), ["doctor", "-n", namespace.name]);
+  expect(out).toContain(`sessions: Role ${namespace.name}/auditor can run commands in sessions`);
+  expect(out).not.toMatch(/ClusterRole (system:|cluster-admin|edit|view)/);
 });
 
 test("a program of the Pod does not get in at the session port, which its NetworkPolicy opens to the platform alone", async () => {

@@ -8,6 +8,7 @@ import { apply, kubectl } from "./support.ts";
 
 export const onRuns = (...verbs: string[]) => ({ apiGroups: ["kruntimes.io"], resources: ["runs"], verbs });
 export const inSessions = { apiGroups: ["sessions.kruntimes.io"], resources: ["runs/session"], verbs: ["get"] };
+export const readAll = { apiGroups: ["*"], resources: ["*"], verbs: ["get", "list", "watch"] };
 
 /** Gives the rules to a ServiceAccount and a user of that name. @returns a token of the first */
 export async function tokenWith(namespace: string, name: string, rules: readonly object[]): Promise<string> {

@@ -1,9 +1,16 @@
 /** Gateway and console as the chart installs them. */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { runs } from "#api/resources.ts";
+import { sessionPath, sessionProtocol } from "#api/session-api.ts";
 import { findGateway } from "#client/gateway/place.ts";
 import { connectGateway } from "#client/index.ts";
+import { openSession } from "#client/sessions/open.ts";
+import type { Client } from "#kube/resource.ts";
+import { systemClock, systemRandom } from "#kube/system.ts";
+import type { MessageSocket } from "#kube/transport.ts";
+import { openWebSocket } from "#kube/web-socket.ts";
 import { ConsolePage } from "#test/integration/support/console-page.ts";
+import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { freePort } from "#test/support/free-port.ts";
 import { forward } from "../forward.ts";
 import { crash } from "../inside.ts";
@@ -11,6 +18,8 @@ import { KrtUser } from "../krt.ts";
 import {
   bashRun,
   bashRuntime,
+  clientAs,
+  clientWithToken,
   finished,
   installPlatform,
   platformNamespace,
@@ -18,8 +27,8 @@ import {
   release,
   small,
 } from "../platform.ts";
-import { adminClient, attempt, type TestNamespace, testNamespace, until } from "../support.ts";
-import { certificate, inSessions, onRuns, tokenWith } from "../users.ts";
+import { adminClient, attempt, kubectl, type TestNamespace, testNamespace, until } from "../support.ts";
+import { certificate, inSessions, onRuns, readAll, tokenWith } from "../users.ts";
 
 let own: TestNamespace;
 let namespace: string;
@@ -31,6 +40,7 @@ beforeAll(async () => {
   await installPlatform({
     gateway: { ...on, url: `https://127.0.0.1:${port}`, clientCAConfigMap: "kube-root-ca.crt" },
     console: on,
+    sessions: { requireCreate: true },
   });
   own = await testNamespace("doors");
   namespace = own.name;
@@ -79,7 +89,7 @@ test("a kubeconfig with a client certificate calls by its user's rights", async 
 test("tasks and sessions go through the gateway; working in a session is a right of its own", async () => {
   using _ = await forward("gateway", port);
   const creating = onRuns("create", "get", "watch", "patch");
-  await using worker = await as("worker", [creating, inSessions]);
+  await using worker = await as("worker", [creating, { ...inSessions, verbs: ["get", "create"] }]);
   await using creator = await as("creator", [creating]);
   expect(await creator.runTask({ runtime: "bash", source: { inline: "echo a=1 > $KRUNTIME_OUTPUTS" } })).toMatchObject({
     outputs: { a: "1" },
@@ -87,6 +97,60 @@ test("tasks and sessions go through the gateway; working in a session is a right
   await expect(creator.openSession({ runtime: "bash" })).rejects.toThrow("get on runs.sessions.kruntimes.io/session");
   await using session = await worker.openSession({ runtime: "bash" });
   expect((await session.exec("echo in")).stdout).toBe("in\n");
+});
+
+test("with sessions.requireCreate a read-only role cannot connect by either route, and the role edit can", async () => {
+  using _ = await forward("gateway", port);
+  const tokens = {
+    auditor: await tokenWith(namespace, "auditor", [readAll]),
+    editor: await tokenWith(namespace, "editor", []),
+  };
+  // Bound to a group, which the extension API has to pass on to its review.
+  await kubectl(["create", "rolebinding", "edit", "-n", namespace, "--clusterrole=edit", "--group=editors"]);
+  await kubectl([
+    "create",
+    "rolebinding",
+    "editor",
+    "-n",
+    namespace,
+    "--clusterrole=edit",
+    `--serviceaccount=${namespace}:editor`,
+  ]);
+  await using session = await openSession(
+    { runtime: "bash" },
+    { client: adminClient(), namespace, clock: systemClock, random: systemRandom },
+  );
+  const { name } = session.run;
+  const protocols = [sessionProtocol];
+  const outcome = (opening: Promise<MessageSocket>) =>
+    opening.then((socket) => socket.close()).then(() => "connected", String);
+  const byApiServer = ({ transport }: Client) =>
+    outcome(transport.openSocket?.({ path: sessionPath(namespace, name), protocols }) ?? expect.unreachable());
+  const { ca } = await findGateway(adminClient());
+  const byGateway = (token: string) =>
+    outcome(
+      openWebSocket({
+        url: `wss://127.0.0.1:${port}/v1/namespaces/${namespace}/sessions/${name}/connect`,
+        protocols,
+        headers: { authorization: `Bearer ${token}` },
+        tls: { ca },
+        signal: AbortSignal.timeout(30_000),
+        what: "session",
+        now: Date.now,
+        onClose() {},
+      }),
+    );
+  const needsCreate = expect.stringContaining("create on runs.sessions.kruntimes.io/session");
+  expect(await byApiServer(clientWithToken(tokens.auditor))).toEqual(needsCreate);
+  expect(await byGateway(tokens.auditor)).toEqual(needsCreate);
+  expect(await byApiServer(clientWithToken(tokens.editor))).toBe("connected");
+  expect(await byGateway(tokens.editor)).toBe("connected");
+  expect(await byApiServer(clientAs({ user: "eve", groups: ["editors"] }))).toBe("connected");
+  // This user gets past the API server, and the comma must not make a second group.
+  const withComma = clientAs({ user: "auditor", groups: ["x,editors"] });
+  expect(await byApiServer(withComma)).toEqual(needsCreate);
+  const { out } = await krtHere(inject("kubeconfig"), ["doctor", "-n", namespace]);
+  expect(out).toMatch(/ok +sessions: connecting requires the verb create/);
 });
 
 test("the gateway may read no log, and tell no key but its own", async () => {
