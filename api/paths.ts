@@ -68,7 +68,7 @@ function checkSegment(path: string, segment: string): PathViolation | undefined 
   if (segment === "." || segment === "..") {
     return { message: `"${path}" has the segment "${segment}"`, advice: `Write the path without "${segment}".` };
   }
-  if (fold(segment) === reservedDirectory) {
+  if (isReservedName(segment)) {
     return {
       message: `"${path}" uses the reserved name ${reservedDirectory}`,
       advice: "Choose another name: the platform keeps its own files there.",
@@ -81,6 +81,11 @@ function checkSegment(path: string, segment: string): PathViolation | undefined 
     };
   }
   return undefined;
+}
+
+/** Whether a file system could take a name for {@link reservedDirectory}. */
+export function isReservedName(name: string): boolean {
+  return fold(name) === reservedDirectory;
 }
 
 /** Volumes that fold case, or skip invisible characters, would take such names for the same directory. */

@@ -40,7 +40,7 @@ export interface CommandOperation {
   readonly argv?: readonly string[];
   /** A command string. It runs in bash if the image has bash, and in `sh` otherwise. */
   readonly shell?: string;
-  /** Relative to the directory of the session, which is the default. */
+  /** A path inside the session. The default is the working directory of the session. */
   readonly directory?: string;
   /** Variables on top of those of the Run. */
   readonly env?: Readonly<Record<string, string>>;
@@ -54,7 +54,7 @@ export interface CommandOperation {
   readonly timeoutMs?: number;
 }
 
-/** What a session does. Exactly one member. Paths are relative to the directory of the session and never leave it. */
+/** What a session does. Exactly one member. docs/session-files.md has the rules for paths. */
 export interface SessionOperation {
   readonly command?: CommandOperation;
   /** Its bytes come as output. */
@@ -94,6 +94,10 @@ export interface SessionFile {
   readonly mode: number;
   /** RFC 3339. */
   readonly modifiedAt: string;
+  /** The target of a symbolic link. */
+  readonly target?: string;
+  /** False if the name is not valid UTF-8. `name` then has U+FFFD for the invalid bytes, and cannot be used in a path. */
+  readonly validName?: false;
 }
 
 /** How an operation ended well. */
@@ -104,7 +108,7 @@ export interface SessionResult {
   /** For people: that memory ran out, for example. */
   readonly message?: string;
   readonly files?: readonly SessionFile[];
-  /** There are more files: ask for those after this name. */
+  /** There are more files. Pass this value as `after` to get the next page. */
   readonly next?: string;
   /** Of a file that was read: all of it. */
   readonly sizeBytes?: number;

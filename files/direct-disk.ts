@@ -34,7 +34,12 @@ async function direct<T>(call: () => T): Promise<T> {
   return call();
 }
 
-const pooled = { read: promisify(fs.read), write: promisify(fs.write), sync: promisify(fs.fsync) };
+const pooled = {
+  read: promisify(fs.read),
+  write: promisify(fs.write),
+  truncate: promisify(fs.ftruncate),
+  sync: promisify(fs.fsync),
+};
 
 class DirectHandle implements Handle {
   /** -1 once it is closed: its number may be that of another file by then. */
@@ -67,6 +72,10 @@ class DirectHandle implements Handle {
     return direct(() => ({ bytesWritten: fs.writeSync(this.fd, buffer, offset, length) }));
   }
 
+  truncate(sizeBytes: number): Promise<void> {
+    return this.#track(pooled.truncate(this.fd, sizeBytes));
+  }
+
   sync() {
     return this.#track(pooled.sync(this.fd));
   }
@@ -92,6 +101,7 @@ export const directDisk: Disk = {
   access: (path, mode) => direct(() => fs.accessSync(path, mode)),
   chmod: (path, mode) => direct(() => fs.chmodSync(path, mode)),
   readlink: (path) => direct(() => fs.readlinkSync(path)),
+  symlink: (target, path) => direct(() => fs.symlinkSync(target, path)),
   mkdir: (path, mode) => direct(() => fs.mkdirSync(path, mode)),
   rename: (from, to) => direct(() => fs.renameSync(from, to)),
   // It frees a block, for which ext4 may wait for the device.

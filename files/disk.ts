@@ -1,6 +1,6 @@
 /** The calls of the system that the files of a volume are made with. Adapter: touches the system. */
 import type { Stats } from "node:fs";
-import { access, chmod, lstat, mkdir, open, opendir, readlink, rename, rmdir, unlink } from "node:fs/promises";
+import { access, chmod, lstat, mkdir, open, opendir, readlink, rename, rmdir, symlink, unlink } from "node:fs/promises";
 
 export type Path = string | Buffer;
 
@@ -12,6 +12,7 @@ export interface Handle {
   utimes(accessed: number, modified: number): Promise<void>;
   read(buffer: Buffer, offset: number, length: number, position: number): Promise<{ bytesRead: number }>;
   write(buffer: Uint8Array, offset: number, length: number): Promise<{ bytesWritten: number }>;
+  truncate(sizeBytes: number): Promise<void>;
   sync(): Promise<void>;
   close(): Promise<void>;
 }
@@ -26,6 +27,7 @@ export interface Disk {
   access(path: Path, mode: number): Promise<void>;
   chmod(path: Path, mode: number): Promise<void>;
   readlink(path: Path): Promise<string>;
+  symlink(target: string, path: Path): Promise<void>;
   mkdir(path: Path, mode: number): Promise<void>;
   /** As latin1, which keeps every byte of names that are not UTF-8, and orders them as bytes. */
   names(path: Path): AsyncIterable<string>;
@@ -36,7 +38,7 @@ export interface Disk {
 
 /** Every call on a thread of the pool: a volume that hangs holds up nothing but who waits for it. */
 export const pooledDisk: Disk = {
-  ...{ open, lstat, access, chmod, readlink, rename, rmdir },
+  ...{ open, lstat, access, chmod, readlink, rename, rmdir, symlink },
   find: (path) =>
     lstat(path).catch((error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? undefined : Promise.reject(error))),
   mkdir: (path, mode) => mkdir(path, mode),

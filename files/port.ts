@@ -6,12 +6,25 @@
 export interface Files {
   /** Absolute path of the directory that everything lies below. It is made by whoever starts the agent. */
   readonly root: string;
+  /** `root` with its links resolved. This is the path that `pwd` prints for it. */
+  readonly realRoot: string;
   /** What the path itself is (a link is not followed), or `undefined` when nothing is there. */
   stat(path: string): Promise<FileInfo | undefined>;
   /** Entries of a directory, ordered by the bytes of their names. More than `maxEntries` is a `TooMany` error. */
   list(path: string, maxEntries: number): Promise<readonly Entry[]>;
   /** Names in a directory as they come, however many: none is held. Those that are not UTF-8 are left out. */
   names(path: string): Promise<AsyncIterable<string>>;
+  /**
+   * Returns the unsorted names in a directory as latin1 strings, which preserve every byte. More than `maxEntries` is a
+   * `TooMany` error.
+   */
+  rawNames(path: string, maxEntries: number): Promise<string[]>;
+  /** Returns the entries with the given {@link rawNames}, in the same order. An entry that no longer exists is undefined. */
+  entries(path: string, rawNames: readonly string[]): Promise<readonly (Entry | undefined)[]>;
+  /** Returns the target of a symbolic link, or undefined if the path is missing or is not a link. */
+  readLink(path: string): Promise<string | undefined>;
+  /** Creates a symbolic link. An existing path is an `Exists` error. */
+  createLink(path: string, target: string): Promise<void>;
   /** Opens a directory whose entries are looked at one by one. More than `maxEntries` is a `TooMany` error. The caller closes it. */
   openDirectory(path: string, maxEntries: number): Promise<OpenedDirectory>;
   /** Makes a directory and those above it (mode 0755 for them). An existing directory is left as it is. */
@@ -20,6 +33,11 @@ export interface Files {
   readFile(path: string, maxBytes: number): Promise<Uint8Array>;
   /** Writes a regular file as a whole: a reader sees the old or the new content, never a mixture. Default mode 0644. */
   writeFile(path: string, content: Uint8Array, mode?: number): Promise<void>;
+  /**
+   * Appends to an existing regular file in place, and returns its new size. A failed append is undone, unless another process
+   * wrote to the file at the same time. A file with hard links is a `Denied` error, because its other names could be anywhere.
+   */
+  appendFile(path: string, content: AsyncIterable<Uint8Array>): Promise<number>;
   /** Opens a regular file. The caller closes it. */
   openFile(path: string): Promise<OpenedFile>;
   /** Makes a new file; an existing path is an `Exists` error. The directory above must exist. The caller closes it. */

@@ -5,8 +5,9 @@ import { type Anchor, anchor, handlePath, openDirectory, openForReading, openIno
 import { segmentsBelow, splitLeaf } from "#files/below.ts";
 import { readAll } from "#files/bytes.ts";
 import { directSkeletons } from "#files/direct-skeletons.ts";
-import { mapErrors, toFilesError } from "#files/errno.ts";
+import { errnoOf, mapErrors, toFilesError } from "#files/errno.ts";
 import { decodeName } from "#files/names.ts";
+import { appendTo, SystemFile, SystemWriter } from "#files/open-files.ts";
 import {
   type Entry,
   type FileInfo,
@@ -21,11 +22,9 @@ import {
 import { removeTree } from "#files/remove-tree.ts";
 import { type Disk, type Handle, pooledDisk } from "./disk.ts";
 
-/** Bytes of one read: large enough that the trip to the thread pool does not dominate. */
-const chunkBytes = 256 * 1024;
 /** Entries of a directory at a time: the trips to the thread pool overlap. */
 const lookedAtTogether = 32;
-const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
+const { O_APPEND, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constants;
 /** Numbers the temporary files of this process; a leftover of an earlier one is skipped. */
 let temporary = 0;
 
@@ -37,20 +36,20 @@ export async function openSystemFiles(root: string, disk = pooledDisk): Promise<
 
 export class SystemFiles implements Files {
   readonly root: string;
+  readonly realRoot: string;
   readonly skeletons: Skeletons | undefined;
   readonly #disk: Disk;
-  readonly #realRoot: string;
 
   constructor(root: string, realRoot: string, disk: Disk) {
     this.#disk = disk;
     this.root = root;
-    this.#realRoot = realRoot;
+    this.realRoot = realRoot;
     this.skeletons = disk.isLocal && process.platform === "linux" ? directSkeletons(root, realRoot) : undefined;
   }
 
   async stat(path: string): Promise<FileInfo | undefined> {
     try {
-      if (path === this.root) return infoOf(await mapErrors(path, () => this.#disk.lstat(this.#realRoot)));
+      if (path === this.root) return infoOf(await mapErrors(path, () => this.#disk.lstat(this.realRoot)));
       const found = await this.#at(path, (at) => this.#disk.find(at));
       return found && infoOf(found);
     } catch (error) {
@@ -89,18 +88,59 @@ export class SystemFiles implements Files {
 
   async openDirectory(path: string, maxEntries: number): Promise<OpenedDirectory> {
     const { handle, at } = await this.#openDirectory(path);
-    return closeOnError(handle, () =>
-      mapErrors(path, async () => {
-        const names: string[] = [];
-        for await (const name of this.#disk.names(at)) {
-          if (names.length === maxEntries) {
-            throw new FilesError("TooMany", path, `${path} has more than ${maxEntries} entries`);
-          }
-          names.push(name);
+    const names = await closeOnError(handle, () => this.#readNames(path, at, maxEntries));
+    return new SystemDirectory(this.#disk, path, handle, Buffer.from(`${at}/`), names.sort());
+  }
+
+  async rawNames(path: string, maxEntries: number): Promise<string[]> {
+    const { handle, at } = await this.#openDirectory(path);
+    return this.#readNames(path, at, maxEntries).finally(() => handle.close());
+  }
+
+  #readNames(path: string, at: string, maxEntries: number): Promise<string[]> {
+    return mapErrors(path, async () => {
+      const names: string[] = [];
+      for await (const name of this.#disk.names(at)) {
+        if (names.length === maxEntries) {
+          throw new FilesError("TooMany", path, `${path} has more than ${maxEntries} entries`);
         }
-        return new SystemDirectory(this.#disk, path, handle, Buffer.from(`${at}/`), names.sort());
-      }),
-    );
+        names.push(name);
+      }
+      return names;
+    });
+  }
+
+  entries(path: string, rawNames: readonly string[]): Promise<readonly (Entry | undefined)[]> {
+    return this.hold(path, async (held) => {
+      const find = async (rawName: string): Promise<Entry | undefined> => {
+        if (/^\.{0,2}$|\//.test(rawName)) throw new FilesError("Unsafe", path, `"${rawName}" is not a file name`);
+        const name = Buffer.from(rawName, "latin1");
+        const found = await this.#disk.find(Buffer.concat([Buffer.from(`${held}/`), name]));
+        return found && { ...infoOf(found), ...decodeName(name) };
+      };
+      const entries: (Entry | undefined)[] = [];
+      for (let at = 0; at < rawNames.length; at += lookedAtTogether) {
+        const finding = rawNames.slice(at, at + lookedAtTogether).map(find);
+        // Every lookup must end before a failure closes the descriptor that they go through.
+        await Promise.allSettled(finding);
+        entries.push(...(await Promise.all(finding)));
+      }
+      return entries;
+    });
+  }
+
+  async readLink(path: string): Promise<string | undefined> {
+    try {
+      return await this.#at(path, (at) => this.#disk.readlink(at));
+    } catch (error) {
+      // EINVAL means that the path is not a link.
+      if (isFilesError(error) && (error.code === "Missing" || errnoOf(error.cause) === "EINVAL")) return undefined;
+      throw error;
+    }
+  }
+
+  async createLink(path: string, target: string): Promise<void> {
+    await this.#at(path, (at) => this.#disk.symlink(target, at));
   }
 
   async makeDirectory(path: string, mode = 0o755): Promise<void> {
@@ -166,6 +206,23 @@ export class SystemFiles implements Files {
         if (!isFilesError(error, "Exists")) throw error;
       }
     }
+  }
+
+  async appendFile(path: string, content: AsyncIterable<Uint8Array>): Promise<number> {
+    return this.#at(path, async (at) => {
+      // Opening a device can have side effects, so the kind is checked both before and after.
+      const before = await this.#disk.lstat(at);
+      if (!before.isFile()) throw kindError(path, before, "regular file");
+      const handle = await this.#disk.open(at, O_WRONLY | O_APPEND | O_NOFOLLOW | O_NONBLOCK);
+      try {
+        const opened = await handle.stat();
+        if (!opened.isFile()) throw kindError(path, opened, "regular file");
+        if (opened.nlink > 1) throw new FilesError("Denied", path, `${path} has hard links`);
+        return await appendTo(handle, opened.size, content);
+      } finally {
+        await handle.close();
+      }
+    });
   }
 
   async openFile(path: string): Promise<OpenedFile> {
@@ -254,7 +311,7 @@ export class SystemFiles implements Files {
   }
 
   async #within<T>(directory: string, blame: string, use: (held: Anchor) => Promise<T>): Promise<T> {
-    const held = await anchor(this.#disk, directory, this.#realRoot + directory.slice(this.root.length));
+    const held = await anchor(this.#disk, directory, this.realRoot + directory.slice(this.root.length));
     try {
       return await mapErrors(blame, () => use(held));
     } finally {
@@ -271,7 +328,7 @@ export class SystemFiles implements Files {
       const handle = await openDirectory(this.#disk, at);
       return { handle, at: handlePath(handle, at).toString() };
     };
-    return inRoot ? mapErrors(path, () => run(this.#realRoot)) : this.#at(path, run);
+    return inRoot ? mapErrors(path, () => run(this.realRoot)) : this.#at(path, run);
   }
 }
 
@@ -306,63 +363,6 @@ class SystemDirectory implements OpenedDirectory {
         ),
       );
     }
-  }
-
-  close(): Promise<void> {
-    return mapErrors(this.#path, () => this.#handle.close());
-  }
-}
-
-class SystemFile implements OpenedFile {
-  readonly info: FileInfo;
-  readonly #path: string;
-  readonly #handle: Handle;
-
-  constructor(path: string, handle: Handle, info: FileInfo) {
-    this.#path = path;
-    this.#handle = handle;
-    this.info = info;
-  }
-
-  async *read(start = 0, end = Number.POSITIVE_INFINITY): AsyncGenerator<Uint8Array> {
-    for (let position = start; position < end; ) {
-      const wanted = Math.min(chunkBytes, end - position);
-      const buffer = Buffer.allocUnsafe(Math.min(wanted, Math.max(this.info.sizeBytes - position, 4096)));
-      const { bytesRead } = await mapErrors(this.#path, () => this.#handle.read(buffer, 0, buffer.length, position));
-      if (bytesRead === 0) return;
-      position += bytesRead;
-      yield buffer.subarray(0, bytesRead);
-    }
-  }
-
-  close(): Promise<void> {
-    return mapErrors(this.#path, () => this.#handle.close());
-  }
-}
-
-class SystemWriter implements FileWriter {
-  readonly #path: string;
-  readonly #handle: Handle;
-
-  constructor(path: string, handle: Handle) {
-    this.#path = path;
-    this.#handle = handle;
-  }
-
-  async write(chunk: Uint8Array): Promise<void> {
-    await mapErrors(this.#path, async () => {
-      for (let done = 0; done < chunk.length; ) {
-        done += (await this.#handle.write(chunk, done, chunk.length - done)).bytesWritten;
-      }
-    });
-  }
-
-  setModifiedAt(time: number): Promise<void> {
-    return mapErrors(this.#path, () => this.#handle.utimes(time / 1000, time / 1000));
-  }
-
-  sync(): Promise<void> {
-    return mapErrors(this.#path, () => this.#handle.sync());
   }
 
   close(): Promise<void> {

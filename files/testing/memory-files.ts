@@ -1,4 +1,5 @@
 import { segmentsBelow, splitLeaf } from "#files/below.ts";
+import { readAll } from "#files/bytes.ts";
 import { decodeName } from "#files/names.ts";
 import {
   type Entry,
@@ -27,6 +28,8 @@ interface Node {
   modifiedAt: number;
   /** Of a file. */
   content: Uint8Array;
+  /** Of a symbolic link. */
+  target?: string;
   /** Of a directory, by the latin1 text of the raw name. */
   readonly children: Map<string, Node>;
 }
@@ -36,12 +39,14 @@ const chunkBytes = 256 * 1024;
 /** {@link Files} in memory, for the simulation and for tests. It obeys the same contract, hostile entries included. */
 export class MemoryFiles implements Files {
   readonly root: string;
+  readonly realRoot: string;
   readonly #options: MemoryFilesOptions;
   readonly #top: Node;
   #used = 0;
 
   constructor(options: MemoryFilesOptions) {
     this.root = options.root;
+    this.realRoot = options.root;
     this.#options = options;
     this.#top = this.#node("Directory", 0o755);
   }
@@ -91,6 +96,31 @@ export class MemoryFiles implements Files {
     })();
   }
 
+  async rawNames(path: string, maxEntries: number): Promise<string[]> {
+    const { children } = this.#directory(path);
+    if (children.size > maxEntries) throw fail("TooMany", path, `has more than ${maxEntries} entries`);
+    return [...children.keys()];
+  }
+
+  async entries(path: string, rawNames: readonly string[]): Promise<readonly (Entry | undefined)[]> {
+    const { children } = this.#directory(path);
+    return rawNames.map((name) => {
+      const node = children.get(name);
+      return node && { ...infoOf(node), ...decodeName(Buffer.from(name, "latin1")) };
+    });
+  }
+
+  async readLink(path: string): Promise<string | undefined> {
+    return this.#find(path)?.target;
+  }
+
+  async createLink(path: string, target: string): Promise<void> {
+    const { parent, leaf } = splitLeaf(this.root, path);
+    const { children } = this.#directory(parent);
+    if (children.has(key(leaf))) throw fail("Exists", path, "exists already");
+    children.set(key(leaf), { ...this.#node("Symlink", 0o777), target });
+  }
+
   async openDirectory(path: string, maxEntries: number): Promise<OpenedDirectory> {
     const entries = await this.list(path, maxEntries);
     return {
@@ -132,6 +162,16 @@ export class MemoryFiles implements Files {
     const node = this.#node("File", mode);
     node.content = content.slice();
     children.set(key(leaf), node);
+  }
+
+  async appendFile(path: string, content: AsyncIterable<Uint8Array>): Promise<number> {
+    const node = mustBe(this.#require(path), "File", path);
+    if (node.links > 1) throw fail("Denied", path, "has hard links");
+    const added = await readAll(content);
+    this.#take(path, added.length);
+    node.content = Buffer.concat([node.content, added]);
+    node.modifiedAt = this.#options.now();
+    return node.content.length;
   }
 
   async openFile(path: string): Promise<OpenedFile> {

@@ -7,7 +7,10 @@ import { through } from "#stores/streams.ts";
 export interface TarEntry {
   /** As the archive has it, without the slash that ends a directory. Not checked: see the unpacker. */
   readonly path: string;
-  readonly type: "File" | "Directory";
+  /** `File`, `Directory`, or another type as the `tar` package names it, such as `SymbolicLink`, `Link` or `FIFO`. */
+  readonly type: string;
+  /** The target of a link. */
+  readonly linkPath?: string;
   readonly mode: number;
   readonly sizeBytes: number;
   /** When it was last changed, milliseconds since the epoch; absent where the archive does not say. */
@@ -21,22 +24,31 @@ const maxMetaBytes = 64 * 1024;
 const maxAllMetaBytes = 128 * 1024 * 1024;
 /** Archivers fill up their last record with zeros (10 KiB by default); a flood of them is a bomb. */
 const maxPaddingBytes = 1024 * 1024;
-const meta: ReadonlySet<string> = new Set(["ExtendedHeader", "GlobalExtendedHeader", "NextFileHasLongPath"]);
+const meta: ReadonlySet<string> = new Set([
+  "ExtendedHeader",
+  "GlobalExtendedHeader",
+  "NextFileHasLongPath",
+  "NextFileHasLongLinkpath",
+]);
 const files: ReadonlySet<string> = new Set(["File", "OldFile", "ContiguousFile"]);
 
+type Visit = (entry: TarEntry, content: AsyncIterable<Uint8Array>) => Promise<void>;
+
+/** Like {@link readTar}, for an archive that is compressed with gzip. */
+export function readTarGz(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promise<void> {
+  return readTar(through(bytes, createGunzip()), visit);
+}
+
 /**
- * Reads a tar.gz strictly: every entry in order, with its content. `visit` need not consume the content.
+ * Reads a tar archive strictly: every entry in order, with its content. `visit` need not consume the content.
  *
  * Not the parser of the `tar` package: that one skips what it does not understand, and decodes long names chunk by chunk;
  * here every oddity is an error.
  *
- * @throws ArtifactInvalidError for links, devices, damage, truncation, or anything after the end.
+ * @throws ArtifactInvalidError for damage, truncation, or anything after the end.
  */
-export async function readTarGz(
-  bytes: AsyncIterable<Uint8Array>,
-  visit: (entry: TarEntry, content: AsyncIterable<Uint8Array>) => Promise<void>,
-): Promise<void> {
-  const reader = new BlockReader(through(bytes, createGunzip()));
+export async function readTar(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promise<void> {
+  const reader = new BlockReader(bytes);
   try {
     await readEntries(reader, visit);
     await readPadding(reader);
@@ -49,10 +61,7 @@ export async function readTarGz(
   }
 }
 
-async function readEntries(
-  reader: BlockReader,
-  visit: (entry: TarEntry, content: AsyncIterable<Uint8Array>) => Promise<void>,
-): Promise<void> {
+async function readEntries(reader: BlockReader, visit: Visit): Promise<void> {
   let extended: Pax | undefined;
   let metaBytes = 0;
   for (;;) {
@@ -72,10 +81,13 @@ async function readEntries(
         await readMeta(reader, sizeBytes); // comments of `git archive` and the like; it cannot name files
         continue;
       case "NextFileHasLongPath":
-        extended = new Pax({ ...extended, path: (await readMeta(reader, sizeBytes)).toString().replace(/\0+$/, "") });
+        extended = new Pax({ ...extended, path: await readLongName(reader, sizeBytes) });
+        continue;
+      case "NextFileHasLongLinkpath":
+        extended = new Pax({ ...extended, linkpath: await readLongName(reader, sizeBytes) });
         continue;
     }
-    const entry = plainEntry(header, sizeBytes, extended?.path);
+    const entry = entryOf(header, sizeBytes, extended);
     extended = undefined;
     const body = new Body(reader, sizeBytes, entry.path);
     await visit(entry, body);
@@ -98,24 +110,25 @@ async function readHeader(reader: BlockReader, extended: Pax | undefined): Promi
   return header;
 }
 
-function plainEntry(header: Header, sizeBytes: number, extendedPath: string | undefined): TarEntry {
-  // The decoder puts the prefix of the plain header before an extended path, which replaces both.
-  const raw = extendedPath ?? header.path ?? "";
+function entryOf(header: Header, sizeBytes: number, extended: Pax | undefined): TarEntry {
+  // The decoder puts the prefix of the plain header before an extended path, which replaces both. It also parses an extended
+  // value that consists of digits as a number.
+  const raw = String(extended?.path ?? header.path ?? "");
+  const linkPath = String(extended?.linkpath ?? header.linkpath ?? "");
   const isDirectory = header.type === "Directory";
-  if (!isDirectory && !files.has(header.type)) {
-    throw new ArtifactInvalidError(
-      `"${raw}" is of type ${header.type}; archives may hold files and directories, no links and devices`,
-    );
-  }
-  if (header.linkpath) throw new ArtifactInvalidError(`"${raw}" is a link to "${header.linkpath}"`);
   const modifiedAt = header.mtime?.getTime() ?? 0;
   return {
     path: isDirectory && raw.endsWith("/") ? raw.slice(0, -1) : raw,
-    type: isDirectory ? "Directory" : "File",
+    type: files.has(header.type) ? "File" : header.type,
+    ...(linkPath !== "" && { linkPath }),
     mode: header.mode ?? 0,
     sizeBytes,
     ...(modifiedAt > 0 && { modifiedAt }), // false for what is no time, too
   };
+}
+
+async function readLongName(reader: BlockReader, sizeBytes: number): Promise<string> {
+  return (await readMeta(reader, sizeBytes)).toString().replace(/\0+$/, "");
 }
 
 async function readExtended(reader: BlockReader, sizeBytes: number, extended: Pax | undefined): Promise<Pax> {

@@ -62,7 +62,13 @@ class Guard {
     this.#limits = limits;
   }
 
-  admit({ path, sizeBytes }: TarEntry): void {
+  admit({ path, type, linkPath, sizeBytes }: TarEntry): void {
+    if (type !== "File" && type !== "Directory") {
+      throw new ArtifactInvalidError(
+        `"${path}" is of type ${type}; archives may hold files and directories, no links and devices`,
+      );
+    }
+    if (linkPath !== undefined) throw new ArtifactInvalidError(`"${path}" is a link to "${linkPath}"`);
     const violation = checkRelativePath(path);
     if (violation !== undefined)
       throw new ArtifactInvalidError(`the archive has an unsafe entry: ${violation.message}`);

@@ -1,5 +1,5 @@
-import { checkRelativePath } from "#api/paths.ts";
 import type { ClientMessage, SessionOperation } from "#api/session-api.ts";
+import { checkSessionPath } from "./paths.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 type Test = (value: unknown) => boolean;
@@ -12,8 +12,8 @@ const isRecord = (value: unknown): value is Fields =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 const isTexts: Test = (value) => Array.isArray(value) && value.every(isText);
 const isVariables: Test = (value) => isRecord(value) && Object.values(value).every(isText);
-/** `.` is the directory of the session itself. */
-const isPath: Test = (value) => isText(value) && (value === "." || checkRelativePath(value as string) === undefined);
+/** {@link checkFields} applies the rules for paths to the fields with this test, so that the error can state the rule. */
+const isPath: Test = (value) => isText(value);
 const isTerminal: Test = (value) => isRecord(value) && isSize(value.columns) && isSize(value.rows);
 
 /** Members of each operation; those that begin with `?` may be absent. */
@@ -83,6 +83,8 @@ function checkFields(path: string, value: Fields, form: Readonly<Record<string, 
     const field = name.replace("?", "");
     if (value[field] === undefined && name.startsWith("?")) continue;
     if (!test(value[field])) return `${path}${field}: ${JSON.stringify(value[field])?.slice(0, 60)} is not valid`;
+    const problem = test === isPath ? checkSessionPath(value[field] as string) : undefined;
+    if (problem !== undefined) return `${path}${field}: ${problem}`;
   }
   const known = [...more, ...Object.keys(form).map((name) => name.replace("?", ""))];
   const unknown = Object.keys(value).find((name) => !known.includes(name));

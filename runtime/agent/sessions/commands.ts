@@ -10,6 +10,7 @@ import {
 } from "#runtime/executor-client.ts";
 import { dequeuedEvent, lastEventOf, startFailureOf } from "./command-result.ts";
 import type { Operation, OperationEvent } from "./operation.ts";
+import type { SessionPaths } from "./paths.ts";
 import { shellArguments } from "./shell.ts";
 import { Turns } from "./turns.ts";
 
@@ -42,12 +43,14 @@ const executorTimeoutMs = 60_000;
 /** Queues the commands of one session, runs them in the executor, and enforces their timeouts. */
 export class Commands {
   readonly #deps: CommandDeps;
+  readonly #paths: SessionPaths;
   readonly #closed: AbortSignal;
   readonly #turns: Turns;
 
   /** @param closed aborted when the session closes */
-  constructor(deps: CommandDeps, closed: AbortSignal) {
+  constructor(deps: CommandDeps, paths: SessionPaths, closed: AbortSignal) {
     this.#deps = deps;
+    this.#paths = paths;
     this.#closed = closed;
     this.#turns = new Turns(deps.parallelism, deps.queueSize);
   }
@@ -118,7 +121,7 @@ export class Commands {
       const request: ExecuteRequest = {
         ...base,
         ...this.#id(operation),
-        workingDir: directory === undefined || directory === "." ? base.workingDir : `${base.workingDir}/${directory}`,
+        workingDir: this.#paths.commandDirectory(directory),
         args: command.argv ?? shellArguments(command.shell ?? ""),
         env: { ...base.env, ...(terminal && { TERM: "xterm-256color" }), ...command.env },
         ...(input && { input }),

@@ -74,6 +74,13 @@ test("input that comes again is taken once, and a write that is cancelled leaves
   expect([await namesIn("/w/d"), await done({ readFile: { path: "d/a" } })]).toMatchObject([["a"], { text: "hello" }]);
 });
 
+test("an append that is cancelled adds nothing", async () => {
+  await client.send("w", { writeFile: { path: "d/a", append: true } });
+  await client.say({ type: "input", id: "w", offset: 0 }, "ab");
+  expect(await client.say({ type: "cancel", id: "w" })).toMatchObject({ reason: "Cancelled" });
+  expect([await namesIn("/w/d"), await done({ readFile: { path: "d/a" } })]).toMatchObject([["a"], { text: "hello" }]);
+});
+
 test("a file is read no further than 4 MiB ahead of its reader", async () => {
   await stage.files.writeFile("/w/large", Buffer.alloc(65 * sessionChunkBytes));
   expect(await client.send("r", { readFile: { path: "large" } })).toMatchObject({ type: "output", seq: 64 });

@@ -1,33 +1,49 @@
-import { checkRelativePath } from "#api/paths.ts";
+import { posix } from "node:path";
 import { type SessionFailure, type SessionOperation, type SessionResult, sessionChunkBytes } from "#api/session-api.ts";
-import { timestamp } from "#api/time.ts";
-import { type Files, type FilesErrorCode, isFilesError } from "#files/port.ts";
-import { unpackTarGz } from "#runtime/artifacts/unpack.ts";
+import { type Files, FilesError, type FilesErrorCode, isFilesError } from "#files/port.ts";
+import type { Clock } from "#kube/ports.ts";
+import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import { abortable } from "#stores/streams.ts";
+import { Extraction } from "./extract.ts";
+import { Listings, maxDirectoryEntries } from "./listings.ts";
 import type { Operation } from "./operation.ts";
+import { InvalidOperationError, isWithin, quote, SessionPaths } from "./paths.ts";
 import { Upload } from "./upload.ts";
+import { Appender, contentOf, existingFile, replaceFile, replaceWithLink } from "./write-file.ts";
 
-const defaultListing = 100;
-/** Entries that a directory may have to be listed. */
-const maxEntries = 100_000;
 /** Output that a reader has not acknowledged, in events: 4 MiB. */
 const maxUnread = 64;
-const unpackLimits = { bytes: 10 * 1024 ** 3, entries: 100_000, depth: 64 };
 
 const failures: Partial<Record<FilesErrorCode, SessionFailure>> = { Missing: "NotFound", Exists: "AlreadyExists" };
 
-/** Files of a session. What lies there is hostile to the agent, so all goes through {@link Files}, which follows no links. */
-export class FileOperations {
-  readonly #files: Files;
-  readonly #root: string;
-  readonly #life: AbortSignal;
-  readonly #uploads = new Map<string, Upload>();
-  #temporary = 0;
+export interface FileOperationsDeps {
+  readonly files: Files;
+  readonly clock: Clock;
+  /** Specifies the directories of the session. */
+  readonly base: Pick<ExecuteRequest, "workingDir" | "platformEnv">;
+}
 
-  constructor(files: Files, root: string, life: AbortSignal) {
+type Request<Name extends keyof SessionOperation> = NonNullable<SessionOperation[Name]>;
+
+/**
+ * Performs the file operations of a session. Its files are hostile to the agent, so {@link SessionPaths} resolves every path and
+ * all access goes through {@link Files}.
+ */
+export class FileOperations {
+  readonly paths: SessionPaths;
+  readonly #files: Files;
+  readonly #life: AbortSignal;
+  readonly #listings: Listings;
+  readonly #appender: Appender;
+  readonly #uploads = new Map<string, Upload>();
+
+  constructor({ files, clock, base }: FileOperationsDeps, life: AbortSignal) {
+    this.paths = new SessionPaths(files, base);
     this.#files = files;
-    this.#root = root;
     this.#life = life;
+    this.#listings = new Listings(files, clock, life);
+    this.#appender = new Appender(files);
   }
 
   /** What takes the input of an operation that writes. */
@@ -49,7 +65,7 @@ export class FileOperations {
       });
       operation.add({ type: "completed", seq: ++seq, result });
     } catch (error) {
-      operation.add({ type: "failed", seq: ++seq, ...failureOf(error, this.#root, signal) });
+      operation.add({ type: "failed", seq: ++seq, ...failureOf(error, this.paths, signal) });
     } finally {
       this.#uploads.get(operation.id)?.close();
       this.#uploads.delete(operation.id);
@@ -58,32 +74,42 @@ export class FileOperations {
 
   async #do(
     { id }: Operation,
-    asked: SessionOperation,
+    { readFile, listFiles, writeFile, makeDirectory, remove, rename, copy, extract }: SessionOperation,
     signal: AbortSignal,
     print: (data: Uint8Array) => Promise<void>,
   ): Promise<SessionResult> {
-    const files = this.#files;
-    if (asked.readFile !== undefined) return this.#read(asked.readFile, print, signal);
-    if (asked.listFiles !== undefined) return this.#list(asked.listFiles);
-    if (asked.writeFile !== undefined) return this.#write(id, asked.writeFile);
-    if (asked.makeDirectory !== undefined) await files.makeDirectory(this.#at(asked.makeDirectory.path));
-    if (asked.remove !== undefined) await files.remove(this.#below(asked.remove.path));
-    if (asked.rename !== undefined) await files.rename(this.#below(asked.rename.from), this.#below(asked.rename.to));
-    if (asked.copy !== undefined) await this.#copy(this.#below(asked.copy.from), this.#below(asked.copy.to), signal);
-    if (asked.extract !== undefined) {
-      const path = this.#at(asked.extract.path);
-      await files.makeDirectory(path);
-      await unpackTarGz(files, this.#uploads.get(id)?.bytes() ?? none(), path, unpackLimits);
+    const [files, paths] = [this.#files, this.paths];
+    const input = this.#uploads.get(id)?.bytes() ?? none();
+    if (readFile !== undefined) return this.#read(readFile, print, signal);
+    if (writeFile !== undefined) return { sizeBytes: await this.#write(writeFile, input) };
+    if (listFiles !== undefined) {
+      return this.#listings.page(await paths.resolve(listFiles.path), listFiles.limit, listFiles.after);
+    }
+    if (makeDirectory !== undefined) await files.makeDirectory(await paths.resolve(makeDirectory.path));
+    if (remove !== undefined) await files.remove(await this.#entry(remove.path));
+    if (rename !== undefined) {
+      const from = await this.#entry(rename.from);
+      await files.rename(from, await this.#entry(await this.#destination(rename, from)));
+    }
+    if (copy !== undefined) {
+      const from = await paths.resolve(copy.from);
+      const to = await paths.resolve(await this.#destination(copy, from));
+      await this.#copy(from, to, from, signal);
+    }
+    if (extract !== undefined) {
+      const directory = await paths.resolve(extract.path);
+      await files.makeDirectory(directory);
+      await new Extraction(files, paths, directory).run(input, signal);
     }
     return {};
   }
 
   async #read(
-    { path, offset = 0, length = Number.POSITIVE_INFINITY }: NonNullable<SessionOperation["readFile"]>,
+    { path, offset = 0, length = Number.POSITIVE_INFINITY }: Request<"readFile">,
     print: (data: Uint8Array) => Promise<void>,
     signal: AbortSignal,
   ): Promise<SessionResult> {
-    const file = await this.#files.openFile(this.#below(path));
+    const file = await this.#files.openFile(await this.#notRoot(path, "follow"));
     try {
       for await (const piece of file.read(offset, offset + length)) {
         for (let at = 0; at < piece.length; at += sessionChunkBytes) {
@@ -97,106 +123,75 @@ export class FileOperations {
     }
   }
 
-  async #list({ path, limit = defaultListing, after = "" }: NonNullable<SessionOperation["listFiles"]>) {
-    const all = await this.#files.list(this.#at(path), maxEntries);
-    const rest = all.filter(({ name }) => Buffer.compare(Buffer.from(name), Buffer.from(after)) > 0);
-    const files = rest.slice(0, limit).map(({ name, kind, sizeBytes, mode, modifiedAt }) => ({
-      ...{ name, kind, sizeBytes, mode },
-      modifiedAt: timestamp(modifiedAt),
-    }));
-    const next = rest.length > limit ? files.at(-1)?.name : undefined;
-    return { files, ...(next !== undefined && { next }) };
-  }
-
-  async #write(
-    id: string,
-    { path, mode, append = false }: NonNullable<SessionOperation["writeFile"]>,
-  ): Promise<SessionResult> {
+  async #write({ path, mode, append }: Request<"writeFile">, content: AsyncIterable<Uint8Array>): Promise<number> {
+    if (namesDirectory(path)) throw new InvalidOperationError(`${quote(path)} names a directory; add a file name`);
     const files = this.#files;
-    const target = this.#below(path);
-    await files.makeDirectory(target.slice(0, target.lastIndexOf("/")));
-    const fresh = this.#fresh(target);
-    const old = append ? await files.stat(target) : undefined;
-    const writer = await files.createFile(fresh, (mode ?? old?.mode ?? 0o644) & 0o777);
-    let sizeBytes = 0;
-    const write = async (data: Uint8Array) => {
-      await writer.write(data);
-      sizeBytes += data.byteLength;
-    };
-    try {
-      if (old !== undefined) {
-        const before = await files.openFile(target);
-        try {
-          for await (const piece of before.read()) await write(piece);
-        } finally {
-          await before.close();
-        }
-      }
-      for await (const piece of this.#uploads.get(id)?.bytes() ?? none()) await write(piece);
-      await writer.close();
-      await files.rename(fresh, target);
-      return { sizeBytes };
-    } catch (error) {
-      await writer.close().catch(() => {});
-      await files.remove(fresh).catch(() => {}); // the first error is the one to tell
-      throw error;
-    }
+    const target = await this.#notRoot(path, "follow");
+    await files.makeDirectory(posix.dirname(target));
+    const old = await existingFile(files, target);
+    const permissions = mode === undefined ? undefined : mode & 0o777;
+    if (append) return this.#appender.append(target, content, permissions);
+    return replaceFile(files, target, content, { mode: permissions ?? old?.mode ?? 0o644 });
   }
 
-  async #copy(from: string, to: string, signal: AbortSignal): Promise<void> {
-    if (to === from || to.startsWith(`${from}/`))
-      throw new InvalidOperation("a directory cannot be copied into itself");
+  /** Copies like `cp -R`: links inside a directory stay links, and a file that is overwritten keeps its mode. */
+  async #copy(from: string, to: string, source: string, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
+    if (isWithin(source, to)) throw new InvalidOperationError("a file or directory cannot be copied into itself");
     const files = this.#files;
-    if ((await files.stat(from))?.kind === "Directory") {
-      await files.makeDirectory(to);
-      for (const { name } of await files.list(from, maxEntries))
-        await this.#copy(`${from}/${name}`, `${to}/${name}`, signal);
+    const info = await files.stat(from);
+    if (info === undefined) throw new FilesError("Missing", from, `${from}: no such file or directory`);
+    if (info.kind !== "Directory") {
+      const mode = ((await existingFile(files, to)) ?? info).mode;
+      await replaceFile(files, to, abortable(contentOf(files, from), signal), { mode });
       return;
     }
-    const source = await files.openFile(from);
-    const fresh = this.#fresh(to);
-    try {
-      const writer = await files.createFile(fresh, source.info.mode);
-      try {
-        for await (const piece of source.read()) await writer.write(piece);
-      } finally {
-        await writer.close();
+    await files.makeDirectory(to, info.mode | 0o700);
+    for (const { name, validName } of await files.list(from, maxDirectoryEntries)) {
+      const [entry, copy] = [`${from}/${name}`, `${to}/${name}`];
+      const target = validName ? await files.readLink(entry) : undefined;
+      if (!validName || target?.includes("\uFFFD")) {
+        throw new InvalidOperationError(
+          `${quote(entry)} has a name or target that is not valid UTF-8; copy it with a command`,
+        );
       }
-      await files.rename(fresh, to);
-    } catch (error) {
-      await files.remove(fresh).catch(() => {}); // the first error is the one to tell
-      throw error;
-    } finally {
-      await source.close();
+      if (target === undefined) await this.#copy(entry, await this.paths.resolve(copy), source, signal);
+      else await replaceWithLink(files, copy, target);
     }
   }
 
-  #fresh(target: string): string {
-    return `${target.slice(0, target.lastIndexOf("/"))}/.session-new-${this.#temporary++}-${process.pid}`;
+  /** As with `cp` and `mv`, a file keeps its name if the destination is written as a directory. */
+  async #destination({ from, to }: Request<"copy" | "rename">, source: string): Promise<string> {
+    const isInto = namesDirectory(to) && (await this.#files.stat(source))?.kind !== "Directory";
+    return isInto ? `${to}/${posix.basename(from)}` : to;
   }
 
-  /** A path that may be the directory of the session itself. */
-  #at(path: string): string {
-    return path === "." ? this.#root : this.#below(path);
+  /** Resolves a path that is removed or renamed. A link stands for itself there, not for its target. */
+  #entry(path: string): Promise<string> {
+    if (posix.basename(path) === "..")
+      throw new InvalidOperationError(`${quote(path)} ends with ".."; name the directory itself`);
+    return this.#notRoot(path, "keep");
   }
 
-  #below(path: string): string {
-    const violation = checkRelativePath(path);
-    if (violation !== undefined) throw new InvalidOperation(`${violation.message}. ${violation.advice}`);
-    return `${this.#root}/${path}`;
+  async #notRoot(path: string, last: "follow" | "keep"): Promise<string> {
+    const resolved = await this.paths.resolve(path, last);
+    if (!this.paths.isRoot(resolved)) return resolved;
+    throw new InvalidOperationError(`${quote(path)} is a top-level directory of the session; name something inside it`);
   }
 }
 
-class InvalidOperation extends Error {
-  override readonly name = "InvalidOperation";
-}
+const namesDirectory = (path: string): boolean => path === "~" || /(^|\/)\.{0,2}$/.test(path);
 
 async function* none(): AsyncGenerator<Uint8Array> {}
 
-function failureOf(error: unknown, root: string, signal: AbortSignal): { reason: SessionFailure; message: string } {
-  const message = (error instanceof Error ? error.message : String(error)).replaceAll(`${root}/`, "");
+function failureOf(
+  error: unknown,
+  paths: SessionPaths,
+  signal: AbortSignal,
+): { reason: SessionFailure; message: string } {
+  const message = paths.shorten(error instanceof Error ? error.message : String(error));
   if (signal.aborted) return { reason: "Cancelled", message: "it was cancelled" };
-  if (error instanceof InvalidOperation || error instanceof ArtifactInvalidError) return { reason: "Invalid", message };
+  if (error instanceof InvalidOperationError || error instanceof ArtifactInvalidError)
+    return { reason: "Invalid", message };
   return { reason: (isFilesError(error) && failures[error.code]) || "FileFailed", message };
 }

@@ -52,8 +52,8 @@ export class Session implements Service {
 
   constructor(deps: SessionDeps) {
     this.#deps = deps;
-    this.#commands = new Commands(deps, this.#life.signal);
-    this.#files = new FileOperations(deps.files, deps.base.workingDir, this.#life.signal);
+    this.#files = new FileOperations(deps, this.#life.signal);
+    this.#commands = new Commands(deps, this.#files.paths, this.#life.signal);
   }
 
   /** Background commands may never end, so they do not delay a drain, and they prevent idling only while a client is connected. */

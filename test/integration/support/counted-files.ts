@@ -28,6 +28,12 @@ export function counted(files: Files, note: (change: 1 | -1) => void): Files {
   });
   return {
     root: files.root,
+    realRoot: files.realRoot,
+    rawNames: (path, maxEntries) => during(files.rawNames(path, maxEntries)),
+    entries: (path, rawNames) => during(files.entries(path, rawNames)),
+    readLink: (path) => during(files.readLink(path)),
+    createLink: (path, target) => during(files.createLink(path, target)),
+    appendFile: (path, content) => during(files.appendFile(path, content)),
     stat: (path) => during(files.stat(path)),
     list: (path, maxEntries) => during(files.list(path, maxEntries)),
     names: (path) => during(files.names(path)),
