@@ -1,4 +1,5 @@
 import { createArtifacts } from "#client/artifacts/artifacts.ts";
+import { isLocalName } from "#client/artifacts/local-names.ts";
 import { size } from "#client/text.ts";
 import { artifactsOf, longName, pickArtifact } from "../cluster/find-artifacts.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
@@ -89,6 +90,9 @@ async function downloadArtifact(
   const entry = pickArtifact(await artifactsOf(name, session), artifact, name);
   const path =
     flags.to ?? `${entry.name}${entry.ref.type === "Directory" && !/\.t(ar\.)?gz$/.test(entry.name) ? ".tar.gz" : ""}`;
+  if (flags.to === undefined && !isLocalName(path)) {
+    throw new CliError(`${path} is not a valid file name on this machine`, { advice: "Name another file with --to." });
+  }
   const artifacts = createArtifacts({ client, files: env.downloads, clock: env.clock, random: env.random });
   try {
     await artifacts.download(entry, path, {

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { constants } from "node:fs";
 import { type FileHandle, lstat, open, rename, rm } from "node:fs/promises";
 import { basename, dirname } from "node:path";
@@ -15,11 +16,36 @@ export const systemDownloadFiles: DownloadFiles = {
     }
   },
   async openPartial(path, tag) {
-    const partial = `${dirname(path)}/.${basename(path)}.${tag}.part`;
-    const { O_RDWR, O_CREAT, O_NOFOLLOW } = constants;
+    const name = basename(path);
+    // A long name would exceed the limit of the file system once the tag is added.
+    const stem = Buffer.byteLength(name) > 200 ? hash("sha256", name) : name;
+    const partial = `${dirname(path)}/.${stem}.${tag}.part`;
+    // Windows does not define O_NOFOLLOW.
+    const { O_RDWR, O_CREAT, O_NOFOLLOW = 0 } = constants;
     return new SystemPartialFile(partial, path, await open(partial, O_RDWR | O_CREAT | O_NOFOLLOW, 0o666));
   },
 };
+
+/** Windows, some network and FUSE file systems, and directories without read permission fail with one of these codes. */
+const directorySyncUnsupported: readonly unknown[] = [
+  "EPERM",
+  "EISDIR",
+  "EINVAL",
+  "ENOTSUP",
+  "ENOSYS",
+  "EBADF",
+  "EACCES",
+];
+
+/** Makes a rename durable where the system supports that. */
+async function syncDirectory(path: string): Promise<void> {
+  try {
+    const directory = await open(path, "r");
+    await directory.sync().finally(() => directory.close());
+  } catch (error) {
+    if (!directorySyncUnsupported.includes((error as NodeJS.ErrnoException).code)) throw error;
+  }
+}
 
 class SystemPartialFile implements PartialFile {
   readonly #partial: string;
@@ -64,8 +90,7 @@ class SystemPartialFile implements PartialFile {
     await this.#file.sync();
     await this.#file.close();
     await rename(this.#partial, this.#path);
-    const directory = await open(dirname(this.#path), "r");
-    await directory.sync().finally(() => directory.close());
+    await syncDirectory(dirname(this.#path));
   }
 
   async discard(): Promise<void> {
