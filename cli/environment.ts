@@ -58,13 +58,17 @@ export interface Input {
 
 /** Files that are copied from and to sessions. Errors are of Node, with `code`. */
 export interface CopyFiles {
-  /** Undefined when there is nothing. */
-  kind(path: string): Promise<"File" | "Directory" | undefined>;
-  /** Names in a directory. */
-  list(path: string): Promise<readonly string[]>;
+  /** Returns undefined if nothing is there. With `keep`, a link is `Other`, like a pipe, a socket or a device. */
+  kind(path: string, links?: "follow" | "keep"): Promise<"File" | "Directory" | "Other" | undefined>;
+  /** Returns the path of a directory without links, and its sorted entries. `validName` is false for a name that is not UTF-8. */
+  list(path: string): Promise<{
+    readonly realPath: string;
+    readonly entries: readonly { readonly name: string; readonly validName: boolean }[];
+  }>;
   read(path: string): AsyncIterable<Uint8Array>;
-  mode(path: string): Promise<number>;
-  /** Writes a file whole, or not at all. */
+  /** Returns the permission bits, or undefined on a system that has none. */
+  mode(path: string): Promise<number | undefined>;
+  /** Writes a file atomically. If the path is a link to a file, that file is replaced. */
   write(path: string, content: AsyncIterable<Uint8Array>, mode: number): Promise<void>;
   makeDirectory(path: string): Promise<void>;
 }

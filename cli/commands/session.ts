@@ -6,7 +6,6 @@ import { executedRun } from "#client/runs/handle.ts";
 import { type OpenSessionOptions, openSession } from "#client/sessions/open.ts";
 import { onNewReason } from "#client/sessions/opening.ts";
 import { joinSession, type Session, whenReady } from "#client/sessions/session.ts";
-import { printable } from "#client/text.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster, type Session as Talk } from "../cluster/session.ts";
@@ -14,7 +13,7 @@ import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { tableLines } from "../output/table.ts";
-import { blameFiles, download, parseCopy, upload } from "../sessions/copy.ts";
+import { copy, parseCopy } from "../sessions/copy.ts";
 import { checkExecFlags, commandIn } from "../sessions/exec-words.ts";
 import { detach, follow, putThrough, requireTerminal, terminalSize } from "../sessions/interactive.ts";
 import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTimeout } from "../sessions/opening.ts";
@@ -138,12 +137,8 @@ export const addSession: AddCommand = (parent, env, end) => {
     .argument("<FROM>", "file or directory here, or NAME:PATH in a session")
     .argument("<TO>", "the other side")
     .action(async (from: string, to: string, flags: ClusterFlags) => {
-      const { name, source, target, upload: isUpload } = parseCopy(from, to);
-      const leftOut = (path: string) =>
-        env.err.write(`krt: ${printable(path)} is left out: it is neither a file nor a directory\n`);
-      await inSession(name, flags, (session) =>
-        (isUpload ? upload : download)(env.copies, session, source, target, leftOut).catch(blameFiles),
-      );
+      const ends = parseCopy(from, to);
+      await inSession(ends.name, flags, (session) => copy(env.copies, session, ends, (line) => env.err.write(line)));
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(cp), env, "session cp", [

@@ -1,7 +1,10 @@
-import { basename, join, posix } from "node:path";
-import type { Session } from "#client/sessions/session.ts";
+import { basename, join, posix, resolve, sep } from "node:path";
+import { isLocalName } from "#client/artifacts/local-names.ts";
+import { OperationFailedError } from "#client/sessions/errors.ts";
+import type { Sandbox } from "#client/sessions/sandbox.ts";
 import type { CopyFiles } from "../environment.ts";
 import { CliError } from "../errors.ts";
+import { CopyReport, isLocalError } from "./copy-report.ts";
 
 /** One side of a copy. */
 export interface CopyEnd {
@@ -13,7 +16,8 @@ export interface CopyEnd {
 /** Reads `NAME:PATH`, or a path here. One that has a colon itself is written with `./` before it. */
 export function parseEnd(text: string): CopyEnd {
   const [, session, path] = /^([a-z0-9][a-z0-9.-]*):(.*)$/s.exec(text) ?? [];
-  return session === undefined ? { path: text } : { session, path: path || "." };
+  const isDrive = process.platform === "win32" && /^[a-z]:\\/.test(text);
+  return session === undefined || isDrive ? { path: text } : { session, path: path || "." };
 }
 
 /** @throws CliError unless exactly one side is a session */
@@ -28,76 +32,163 @@ export function parseCopy(from: string, to: string) {
   return { name, source: source.path, target: target.path, upload: source.session === undefined };
 }
 
-const isMissing = (error: unknown) => (error as { reason?: unknown }).reason === "NotFound";
-
-/** The kind of a path in the session; undefined when there is nothing. */
-async function remoteKind(session: Session, path: string) {
-  if (path === ".") return "Directory";
+/** Copies in the direction that {@link parseCopy} found. @param warn gets a line for each entry that is not copied */
+export async function copy(
+  files: CopyFiles,
+  session: Sandbox,
+  { source, target, upload: isUpload }: ReturnType<typeof parseCopy>,
+  warn: (line: string) => void,
+): Promise<void> {
+  const report = new CopyReport(warn);
   try {
-    // Files below a name are asked for with the name itself: one look, however large its directory is.
-    for await (const _ of session.listFiles(path)) break;
-    return "Directory";
+    await (isUpload ? upload : download)({ files, session, report }, source, target);
   } catch (error) {
-    return isMissing(error) ? undefined : "File";
+    if (!isLocalError(error)) throw error;
+    throw new CliError(`the copy is not complete: ${error.message}`, {
+      advice: "Check that path on this machine.",
+      cause: error,
+    });
+  }
+  report.finish();
+}
+
+interface CopyContext {
+  readonly files: CopyFiles;
+  readonly session: Sandbox;
+  readonly report: CopyReport;
+}
+
+const notUtf8 = "its name is not valid UTF-8";
+const special = "it is a pipe, socket or device";
+
+/** A pipe that the shell has already opened, as in `krt session cp <(command) lab:file`. A named pipe could block forever. */
+const isOpenPipe = (path: string): boolean => /^\/(dev\/stdin|(dev|proc\/self)\/fd\/\d+)$/.test(path);
+
+async function upload(context: CopyContext, from: string, to: string): Promise<void> {
+  const { files, session } = context;
+  const kind = await files.kind(from);
+  if (kind === undefined) throw new CliError(`there is no file ${from}`, { advice: "Check the path." });
+  if (kind === "Other" && !isOpenPipe(from)) {
+    throw new CliError(`${from} cannot be copied: ${special}`, {
+      advice: "To send what it produces, use krt session exec -i NAME 'cat > FILE'.",
+    });
+  }
+  const isInto = to.endsWith("/") || (await remoteKind(session, to)) === "Directory";
+  const target = isInto ? remoteJoin(to, basename(resolve(from))) : to;
+  if (kind === "Directory") await uploadDirectory(context, from, target, []);
+  else await uploadFile(context, from, target);
+}
+
+async function uploadFile({ files, session }: CopyContext, from: string, to: string): Promise<void> {
+  const mode = await files.mode(from);
+  await session.writeFile(to, files.read(from), mode === undefined ? {} : { mode });
+}
+
+/** @param ancestors the real paths of the directories that are being copied */
+async function uploadDirectory(
+  context: CopyContext,
+  from: string,
+  to: string,
+  ancestors: readonly string[],
+): Promise<void> {
+  const { files, session, report } = context;
+  const { realPath, entries } = await files.list(from);
+  if (ancestors.some((ancestor) => join(ancestor, sep).startsWith(join(realPath, sep)))) {
+    return report.skip(from, "it is a link to a directory that contains it");
+  }
+  await session.makeDirectory(to);
+  for (const { name, validName } of entries) {
+    const [local, remote] = [join(from, name), remoteJoin(to, name)];
+    await report.attempt(local, async () => {
+      if (!validName) return report.skip(local, notUtf8);
+      const kind = await files.kind(local);
+      if (kind === "Directory") await uploadDirectory(context, local, remote, [...ancestors, realPath]);
+      else if (kind === "File") await uploadFile(context, local, remote);
+      else report.skip(local, kind === "Other" ? special : "it is a dangling link, or it was just deleted");
+    });
   }
 }
 
-/** The permission bits of a file in the session, which only its directory tells; the usual ones where that cannot be listed. */
-async function remoteMode(session: Session, path: string): Promise<number> {
-  const entries = await Array.fromAsync(session.listFiles(posix.dirname(path))).catch(() => []);
-  return (entries.find(({ name }) => name === posix.basename(path))?.mode ?? 0o644) & 0o777;
-}
-
-/** Throws what a call of this machine's system has refused as a CliError, and anything else as it is. */
-export function blameFiles(error: unknown): never {
-  if (!(error instanceof Error && "syscall" in error)) throw error;
-  throw new CliError(`the copy is not complete: ${error.message}`, {
-    advice: "Check that path on this machine.",
-    cause: error,
-  });
-}
-
-/** Copies a file or a directory to a session; into `to`, where that is a directory. */
-export async function upload(files: CopyFiles, session: Session, from: string, to: string): Promise<void> {
-  const kind = await files.kind(from);
-  if (kind === undefined) throw new CliError(`there is no file ${from}`, { advice: "Check the path." });
-  const isInto = to.endsWith("/") || (await remoteKind(session, to)) === "Directory";
-  const target = isInto ? posix.join(to, basename(join(process.cwd(), from))) : to;
-  const copy = async (path: string, at: string): Promise<void> => {
-    if ((await files.kind(path)) === "Directory") {
-      await session.makeDirectory(at);
-      for (const name of await files.list(path)) await copy(join(path, name), posix.join(at, name));
-      return;
-    }
-    const mode = await files.mode(path);
-    await session.writeFile(at, files.read(path), { mode });
-  };
-  await copy(from, target);
-}
-
-/** The same from a session. @param leftOut told of each link, pipe or socket */
-export async function download(
-  files: CopyFiles,
-  session: Session,
-  from: string,
-  to: string,
-  leftOut: (path: string) => void,
-): Promise<void> {
+async function download(context: CopyContext, from: string, to: string): Promise<void> {
+  const { files, session } = context;
   const kind = await remoteKind(session, from);
   if (kind === undefined) throw new CliError(`there is no file ${from} in the session`, { advice: "Check the path." });
-  const isInto = to.endsWith("/") || (await files.kind(to)) === "Directory";
+  const isInto = to.endsWith("/") || to.endsWith(sep) || (await files.kind(to)) === "Directory";
   const name = posix.basename(from);
-  const target = isInto && name !== "." ? join(to, name) : to;
-  const copy = async (path: string, at: string): Promise<void> => {
-    await files.makeDirectory(at);
-    for await (const entry of session.listFiles(path)) {
-      const [below, here] = [posix.join(path, entry.name), join(at, entry.name)];
-      if (entry.kind === "Directory") await copy(below, here);
-      else if (entry.kind === "File") await files.write(here, session.readStream(below), entry.mode & 0o777);
-      else leftOut(below);
-    }
-  };
+  const keepsName = isInto && name !== "." && name !== ".." && !/^~\/*$/.test(from);
+  if (keepsName && !isLocalName(name)) {
+    throw new CliError(`${name} is not a valid file name on this machine`, { advice: "Specify another name as TO." });
+  }
+  const target = keepsName ? join(to, name) : to;
   if (isInto) await files.makeDirectory(to);
-  if (kind === "Directory") await copy(from, target);
-  else await files.write(target, session.readStream(from), await remoteMode(session, from));
+  if (kind === "Directory") return downloadDirectory(context, from, target);
+  if (((await files.kind(target)) ?? (await files.kind(target, "keep"))) === "Other") {
+    throw new CliError(`${target} cannot be replaced: it is a pipe, socket, device or dangling link`, {
+      advice: "To print a file, use krt session exec NAME -- cat PATH.",
+    });
+  }
+  await files.write(target, session.readStream(from), await remoteMode(session, from));
+}
+
+async function downloadDirectory(context: CopyContext, from: string, to: string): Promise<void> {
+  const { files, session, report } = context;
+  const entries = await Array.fromAsync(session.listFiles(from));
+  await files.makeDirectory(to);
+  const byFoldedName = new Map<string, string>();
+  for (const { name, kind, mode, validName } of entries) {
+    const [remote, local] = [remoteJoin(from, name), join(to, name)];
+    await report.attempt(remote, async () => {
+      if (validName === false) return report.skip(remote, notUtf8);
+      if (kind === "Symlink" || kind === "Other")
+        return report.skip(remote, kind === "Other" ? special : "it is a link");
+      if (!isLocalName(name)) return report.fail(remote, "its name is not valid on this machine");
+      const folded = name.normalize().toLowerCase();
+      const twin = byFoldedName.get(folded);
+      if (twin !== undefined && (await isSameEntry(files, to, twin, name))) {
+        return report.fail(remote, `this file system does not distinguish its name from ${twin}`);
+      }
+      byFoldedName.set(folded, name);
+      if (kind === "Directory") return downloadDirectory(context, remote, local);
+      // The session chooses these names, so it must not be able to write through a link to some other file on this machine.
+      if ((await files.kind(local, "keep")) === "Other")
+        return report.fail(remote, `${local} is a link or a special file`);
+      await files.write(local, session.readStream(remote), mode & 0o777);
+    });
+  }
+}
+
+/** Whether `second` refers to the entry `first`, which happens where the file system ignores case. */
+async function isSameEntry(files: CopyFiles, directory: string, first: string, second: string): Promise<boolean> {
+  if ((await files.kind(join(directory, second))) === undefined) return false;
+  const { entries } = await files.list(directory);
+  return entries.filter(({ name }) => name === first || name === second).length < 2;
+}
+
+/** Unlike `posix.join`, this leaves `..` for the session to resolve, and does not turn a file named `~` into the home directory. */
+function remoteJoin(directory: string, name: string): string {
+  const prefix = directory.replace(/\/+$/, "");
+  return prefix === "." && name !== "~" ? name : `${prefix}/${name}`;
+}
+
+/** Returns the kind of a path in the session, or undefined if nothing is there. */
+async function remoteKind(session: Sandbox, path: string): Promise<"File" | "Directory" | undefined> {
+  if (path === ".") return "Directory";
+  try {
+    for await (const _ of session.listFiles(path)) break;
+    return "Directory";
+  } catch (error) {
+    if (error instanceof OperationFailedError && error.reason === "NotFound") return undefined;
+    // If this is really a directory that cannot be listed, reading or writing it reports the problem.
+    if (error instanceof OperationFailedError && error.reason === "FileFailed") return "File";
+    throw error;
+  }
+}
+
+/** Returns the permission bits of a file in the session, which only a listing reports. The fallback is 0o644. */
+async function remoteMode(session: Sandbox, path: string, linksLeft = 40): Promise<number> {
+  const directory = posix.dirname(path);
+  const entries = await Array.fromAsync(session.listFiles(directory)).catch(() => []);
+  const { kind, mode = 0, target } = entries.find(({ name }) => name === posix.basename(path)) ?? {};
+  if (target === undefined || linksLeft === 0) return kind === "File" ? mode & 0o777 : 0o644;
+  return remoteMode(session, target.startsWith("/") ? target : `${directory}/${target}`, linksLeft - 1);
 }

@@ -1,4 +1,5 @@
-import { mkdir, mkdtemp, readFile, rm, stat, symlink, writeFile } from "node:fs/promises";
+import { execFileSync } from "node:child_process";
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
@@ -116,13 +117,56 @@ test("a copy keeps the mode of a single file, names what it leaves out, and what
   });
   await symlink("nowhere", `${directory}/d/broken`);
   expect(await krt(["cp", `${directory}/d`, "copies:up"])).toMatchObject({
-    code: 2,
+    code: 0,
     err: expect.stringContaining("d/broken"),
   });
   expect(await krt(["cp", "copies:d/tool", `${directory}/d/tool/below`])).toMatchObject({
     code: 2,
     err: expect.stringContaining("ENOTDIR"),
   });
+});
+
+const oddEntries = String.raw`mkdir odd; cd odd; mkfifo pipe; ln -s nowhere dangling; ln -s loop loop; ln -s .. parent
+  for name in 'a\tb' 'c\nd' 'e\377' '~' ${"n".repeat(255)} z; do echo content > "./$(printf "$name")"; done`;
+const copiedNames = ["a\tb", "c\nd", "n".repeat(255), "z", "~"];
+const leftOut = (err: string): string[] => [...err.matchAll(/odd\/(.*) is left out/g)].map(([, name = ""]) => name);
+
+test("a copy in either direction names the entries that it cannot copy, and continues", async () => {
+  await open("odd");
+  const skipped = ["dangling", "e\uFFFD", "loop", "parent", "pipe"];
+  execFileSync("sh", ["-ec", oddEntries], { cwd: directory });
+  const up = await krt(["cp", `${directory}/odd`, "odd:~/"]);
+  expect([up.code, leftOut(up.err)]).toEqual([0, skipped]);
+  const listed = await krt(["exec", "--directory", "~/odd/", "odd", "LC_ALL=C; printf '%s/' *"]);
+  expect(listed.out).toBe(`${copiedNames.join("/")}/`);
+
+  await krt(["exec", "odd", oddEntries]);
+  const down = await krt(["cp", "odd:./odd/", `${directory}/down`]);
+  expect([down.code, leftOut(down.err)]).toEqual([0, skipped]);
+  expect((await readdir(`${directory}/down`)).sort()).toEqual(copiedNames);
+  expect(await readFile(`${directory}/down/c\nd`, "utf8")).toBe("content\n");
+
+  expect(await krt(["cp", `${directory}/odd/pipe`, "odd:"])).toMatchObject({
+    code: 2,
+    err: expect.stringContaining("pipe"),
+  });
+  expect(await krt(["cp", "odd:odd/z", `${directory}/odd/pipe`])).toMatchObject({ code: 2 });
+  expect((await krt(["cp", "odd:/odd/z", directory])).err).toContain("relative");
+});
+
+test("a copy follows a link that you name, but a directory from a session cannot write through one", async () => {
+  await open("links");
+  await krt(["exec", "links", "mkdir l; echo new > l/a; echo new > l/b; chmod 755 l/a; ln -s l/a latest"]);
+  execFileSync("sh", ["-ec", "mkdir l; echo old > kept; ln -s ../kept l/a"], { cwd: directory });
+  expect(await krt(["cp", "links:l", directory])).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("l/a is left out"),
+  });
+  const contents = () => Promise.all(["kept", "l/b"].map((name) => readFile(join(directory, name), "utf8")));
+  expect(await contents()).toEqual(["old\n", "new\n"]);
+  expect(await krt(["cp", "links:latest", `${directory}/l/a`])).toMatchObject({ code: 0 });
+  expect(await contents()).toEqual(["new\n", "new\n"]);
+  expect((await stat(`${directory}/kept`)).mode & 0o100).toBe(0o100);
 });
 
 test("Ctrl-C while a session waits for its Pod leaves none behind, and a task is not closed", async () => {
