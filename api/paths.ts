@@ -13,6 +13,11 @@ export interface PathViolation {
   readonly advice: string;
 }
 
+/** Removes a leading `./`, which the paths in a Run or a workflow may have. Call it before you check or use such a path. */
+export function withoutDotPrefix(path: string): string {
+  return path.replace(/^(\.\/)+(?=[^/])/, "");
+}
+
 /** Checks a path that a user wrote, meant to lie below the working directory. */
 export function checkRelativePath(path: string): PathViolation | undefined {
   if (path === "")
@@ -100,7 +105,8 @@ function shorten(path: string): string {
   return path.length <= 80 ? path : `${path.slice(0, 77)}...`;
 }
 
-/** Whether one of two clean relative paths is the other one or lies below it. */
-export function pathsOverlap(a: string, b: string): boolean {
+/** Whether one of two relative paths is the other one or lies below it. */
+export function pathsOverlap(first: string, second: string): boolean {
+  const [a, b] = [withoutDotPrefix(first), withoutDotPrefix(second)];
   return a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
 }

@@ -70,6 +70,7 @@ export const patterns = {
   subdomain: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$",
   label: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$",
   relativePath: `^${segment}(/${segment})*$`,
+  workingPath: `^(\\./)*${segment}(/${segment})*$`,
   dataKey: "^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$",
 } as const;
 
@@ -95,6 +96,10 @@ export const LabelName = (description: string) =>
  */
 export const RelativePath = (description: string) =>
   Type.String({ description, minLength: 1, maxLength: 4096, pattern: patterns.relativePath });
+
+/** A {@link RelativePath} that people write, so it may start with `./`. */
+export const WorkingPath = (description: string) =>
+  Type.String({ description, minLength: 1, maxLength: 4096, pattern: patterns.workingPath });
 
 /** The conditions of a status, told apart by type. */
 export const Conditions = () =>

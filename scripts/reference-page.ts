@@ -112,6 +112,7 @@ const patternWords: ReadonlyMap<string, string> = new Map([
   [patterns.label, "a DNS label"],
   [patterns.dataKey, "letters, digits, `-`, `_` and `.`, not beginning with `..`"],
   [patterns.relativePath, "a path without leading `/`, `.` and `..`"],
+  [patterns.workingPath, "a relative path without `..`, which may start with `./`"],
 ]);
 
 function ownBounds(node: Structural): string[] {

@@ -128,7 +128,9 @@ const destinations: Record<string, RegExp> = {
   "../x": /segment "\.\."/,
   "a/../../x": /segment "\.\."/,
   "a//b": /empty segment/,
-  "./a": /segment "\."/,
+  "a/./b": /segment "\."/,
+  "./../x": /segment "\.\."/,
+  "./.kruntimes": /reserved name/,
   "": /empty/,
   ".kruntimes/runs/x": /reserved name/,
   "a/.KRUNTIMES": /reserved name/,
@@ -139,6 +141,14 @@ test.each(Object.entries(destinations))("the destination cannot be %j", (path, m
   const { errors } = check({ from: "jobs.build.artifacts.x", path });
   expect(errors).toMatchObject([
     { path: "spec.jobs.deploy.steps[0].artifacts[0].path", message: expect.stringMatching(message) },
+  ]);
+});
+
+test("the destination may start with ./, and is the same path without it", () => {
+  const dotted = { from: "jobs.build.artifacts.x", path: "./dist.tgz" };
+  expect(check(dotted)).toMatchObject({ errors: [], references: [{ path: "dist.tgz" }] });
+  expect(check(dotted, { ...dotted, path: "dist.tgz" }).errors).toMatchObject([
+    { path: "spec.jobs.deploy.steps[0].artifacts[1].path" },
   ]);
 });
 

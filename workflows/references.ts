@@ -1,5 +1,5 @@
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
-import { checkRelativePath, type PathViolation, pathsOverlap } from "#api/paths.ts";
+import { checkRelativePath, type PathViolation, pathsOverlap, withoutDotPrefix } from "#api/paths.ts";
 import { duplicate, forbidden, invalid } from "#api/validation/rule.ts";
 import { compileTemplate, type Template } from "./expressions/compile.ts";
 import type { Scope } from "./expressions/scopes.ts";
@@ -47,7 +47,8 @@ export function checkArtifacts(
   const references: ArtifactReference[] = [];
   const errors: FieldError[] = [];
   const artifacts = step.artifacts ?? [];
-  for (const [index, { from, pattern, path: destination }] of artifacts.entries()) {
+  for (const [index, { from, pattern, path: written }] of artifacts.entries()) {
+    const destination = withoutDotPrefix(written);
     const at = under(path, "artifacts", index);
     const source = checkSource(from, jobId, jobs, graph);
     if ("message" in source) errors.push(invalid(`${at}.from`, source.message, source.advice));
@@ -65,7 +66,7 @@ export function checkArtifacts(
     if (violation !== undefined) errors.push(invalid(`${at}.path`, violation.message, violation.advice));
     const twin = artifacts.findIndex((other) => pathsOverlap(other.path, destination));
     if (twin >= index) continue;
-    const message = `"${destination}" and "${artifacts[twin]?.path}" of artifacts[${twin}] are in each other's way`;
+    const message = `"${written}" and "${artifacts[twin]?.path}" of artifacts[${twin}] are in each other's way`;
     errors.push(duplicate(`${at}.path`, message, "Give each artifact a place of its own."));
   }
   return { references, errors };

@@ -1,5 +1,5 @@
 import { type Static, Type } from "@sinclair/typebox";
-import { AnyValue, AtomicList, Duration, Enum, MapOf, RelativePath } from "../schema.ts";
+import { AnyValue, AtomicList, Duration, Enum, MapOf, WorkingPath } from "../schema.ts";
 
 /** Ids of jobs and names of steps. */
 export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
@@ -78,7 +78,7 @@ export const StepSpec = Type.Object(
               maxLength: 512,
             }),
           ),
-          path: RelativePath("Where to put it, below the working directory; for several their directory."),
+          path: WorkingPath("Where to put it, below the working directory; for several their directory."),
         }),
         { description: "Artifacts of earlier jobs.", maxItems: 32 },
       ),

@@ -1,6 +1,6 @@
 /** What a Run executes, and how. */
 import { Type } from "@sinclair/typebox";
-import { AtomicList, Duration, ObjectName, Quantity, RelativePath } from "../schema.ts";
+import { AtomicList, Duration, ObjectName, Quantity, WorkingPath } from "../schema.ts";
 
 export const Source = Type.Object(
   {
@@ -11,7 +11,7 @@ export const Source = Type.Object(
         maxLength: 262144,
       }),
     ),
-    inlinePath: Type.Optional(RelativePath("File name of inline function source.")),
+    inlinePath: Type.Optional(WorkingPath("File name of inline function source.")),
     repoURL: Type.Optional(
       Type.String({ description: "Git repository (https or ssh).", minLength: 1, maxLength: 2048 }),
     ),
@@ -40,7 +40,7 @@ export const Mode = Type.Object(
     task: Type.Optional(
       Type.Object(
         {
-          entrypoint: Type.Optional(RelativePath("Script inside a Git source; default `script`.")),
+          entrypoint: Type.Optional(WorkingPath("Script inside a Git source; default `script`.")),
           shared: Type.Optional(
             Type.Object(
               {

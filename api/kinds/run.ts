@@ -16,8 +16,8 @@ import {
   ObjectName,
   ObservedGeneration,
   Quantity,
-  RelativePath,
   Time,
+  WorkingPath,
 } from "../schema.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
 import { Mode, Source } from "./run-program.ts";
@@ -138,7 +138,7 @@ function KeyRef(description: string) {
 
 export const RunArtifactInput = Type.Object({
   ref: ArtifactRef,
-  path: RelativePath("Where to put it, below the working directory."),
+  path: WorkingPath("Where to put it, below the working directory."),
 });
 export type RunArtifactInput = Static<typeof RunArtifactInput>;
 

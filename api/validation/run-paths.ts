@@ -1,6 +1,6 @@
 import type { FieldError } from "../field-error.ts";
 import type { Run } from "../kinds/run.ts";
-import { checkRelativePath, pathsOverlap } from "../paths.ts";
+import { checkRelativePath, pathsOverlap, withoutDotPrefix } from "../paths.ts";
 import { duplicate, invalid, type Rule } from "./rule.ts";
 
 /** Paths stay below the working directory and out of ours; two artifacts never share a place. */
@@ -25,6 +25,6 @@ export const runPaths: Rule<Run> = ({ spec }) => {
 };
 
 function checkPath(field: string, path: string | undefined): FieldError[] {
-  const violation = path === undefined ? undefined : checkRelativePath(path);
+  const violation = path === undefined ? undefined : checkRelativePath(withoutDotPrefix(path));
   return violation === undefined ? [] : [invalid(field, violation.message, violation.advice)];
 }

@@ -9,6 +9,7 @@ const words: ReadonlyMap<string, string> = new Map([
   [patterns.subdomain, "Write lower-case letters, digits, - and ., with a letter or digit at both ends."],
   [patterns.label, "Write lower-case letters, digits and -, with a letter or digit at both ends."],
   [patterns.relativePath, "Write a path without leading /, empty parts, . and .."],
+  [patterns.workingPath, 'Write a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.'],
   [identifierPattern, "Write letters, digits, - and _, with a letter first and a letter or digit last."],
 ]);
 

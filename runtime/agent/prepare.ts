@@ -1,5 +1,6 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
+import { withoutDotPrefix } from "#api/paths.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { type RunLayout, runLayout, type WorkspaceLayout } from "#files/layout.ts";
@@ -124,7 +125,9 @@ async function placeSource(
   if (source?.inline !== undefined) {
     // The source of a function lies where its handler finds other modules and files.
     const path =
-      source.inlinePath === undefined ? undefined : `${sourceDirectory(run.spec, layout)}/${source.inlinePath}`;
+      source.inlinePath === undefined
+        ? undefined
+        : `${sourceDirectory(run.spec, layout)}/${withoutDotPrefix(source.inlinePath)}`;
     return writeInlineSource(files, layout, source.inline, path);
   }
   if (source?.repoURL === undefined) return undefined;

@@ -392,3 +392,11 @@ test("gzip of anything else than tar is refused", async () => {
     /archive is damaged/,
   );
 });
+
+test("a path may start with ./, and is the same path without it", async () => {
+  const given = await setup();
+  const input = { ref: given.file, path: "./dist.tgz" };
+  await stage(given, [input]);
+  expect(Buffer.from(await given.files.readFile(`${work}/dist.tgz`, 100)).toString()).toBe("the file");
+  await expect(stage(given, [input, { ...input, path: "dist.tgz" }])).rejects.toThrow("the same path");
+});

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { checkRelativePath } from "#api/paths.ts";
+import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
 import { parseTime } from "#api/time.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { type FileInfo, type Files, FilesError } from "#files/port.ts";
@@ -55,15 +55,15 @@ export async function stageInputs(
   const taken = new Set<string>();
   for (const [index, input] of request.inputs.entries()) {
     const what = `spec.artifactInputs[${index}] ("${input.ref.name}" to "${input.path}")`;
+    const path = withoutDotPrefix(input.path);
     const incoming = `${request.layout.inputs}/${index}`;
     try {
       if (store === undefined) {
         throw new ArtifactInvalidError("the Runtime has no artifactStore; give it the one that the artifact is in");
       }
-      if (taken.has(input.path))
-        throw new ArtifactInvalidError("another input has the same path; choose a different one");
-      taken.add(input.path);
-      await stageOne(files, store, request, input, incoming);
+      if (taken.has(path)) throw new ArtifactInvalidError("another input has the same path; choose a different one");
+      taken.add(path);
+      await stageOne(files, store, request, { ref: input.ref, path }, incoming);
     } catch (error) {
       throw inputError(what, error);
     } finally {

@@ -42,7 +42,7 @@ test("without a workspace a git source is the working directory, with one it lie
   const plain = await setup();
   const first = await fetchGitSource(plain.files, createSimulatedGit(plain.files, repositories), plain.layout, {
     url,
-    entrypoint: "ci/build.sh",
+    entrypoint: "./ci/build.sh",
   });
   expect(first.script).toBe("/workspace/runs/u1/ci/build.sh");
   const shared = await setup("w");

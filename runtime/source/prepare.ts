@@ -1,4 +1,4 @@
-import { checkRelativePath } from "#api/paths.ts";
+import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 import type { GitCredentials } from "#runtime/source/credentials.ts";
@@ -54,7 +54,7 @@ export async function fetchGitSource(
   { url, ref, credentials, entrypoint = "script" }: GitSource,
   signal?: AbortSignal,
 ): Promise<GitResult & { readonly script?: string }> {
-  const violation = entrypoint === false ? undefined : checkRelativePath(entrypoint);
+  const violation = entrypoint === false ? undefined : checkRelativePath(withoutDotPrefix(entrypoint));
   if (violation !== undefined) {
     throw new SourceFailedError(`mode.task.entrypoint: ${violation.message}; ${violation.advice}`);
   }
@@ -70,7 +70,7 @@ export async function fetchGitSource(
     signal,
   );
   if (entrypoint === false) return result;
-  const script = `${directory}/${entrypoint}`;
+  const script = `${directory}/${withoutDotPrefix(entrypoint)}`;
   if (!(await present(files, script))) {
     throw new SourceFailedError(
       `the repository has no file "${entrypoint}" at ${result.commit}; set mode.task.entrypoint`,

@@ -105,7 +105,8 @@ const runCases: Record<string, RuleCase> = {
   "an absolute input path": run(input("/a"), inputPath),
   "an input path that climbs": run(input("a/../b"), inputPath),
   "an input path with an empty segment": run(input("a//b"), inputPath),
-  "an input path with a dot": run(input("./a"), inputPath),
+  "an input path with a dot": run(input("a/./b"), inputPath),
+  "an input path that starts with ./": run(input("./a")),
   "names that begin with dots": run(input("..a/.b/...")),
   "a location of another driver": run(
     input("a", { location: { s3: { bucket: "b", key: "k" } } }),
