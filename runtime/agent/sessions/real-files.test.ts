@@ -49,7 +49,10 @@ async function perform(
   const problem = checkOperation(asked);
   if (problem !== undefined) throw new Error(`Invalid: ${problem}`);
   const id = `op-${count++}`;
-  const operation = new Operation({ id, digest: "", text: "", terminal: false, isCommand: false }, () => {});
+  const operation = new Operation(
+    { id, digest: "", text: "", terminal: false, background: false, isCommand: false },
+    () => {},
+  );
   const performing = operations.perform(operation, asked, never);
   void operations.upload(id)?.take(0, Buffer.from(input), true);
   await performing;
