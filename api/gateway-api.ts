@@ -1,10 +1,11 @@
 /** The Runtime Gateway as its clients see it. Shared by server and clients. */
+import { sha256 } from "./hash.ts";
 import type { ArtifactRef } from "./kinds/artifact-ref.ts";
 import type { RunPhase } from "./kinds/run.ts";
 
 /**
  * Where everybody who may use the cluster reads the address of its gateway: a ConfigMap with `url`, and `ca.crt` where its
- * certificate is signed by an authority of its own.
+ * certificate is signed by a private CA. With `trustSystemCAs: "true"`, clients trust the CAs of their system as well.
  */
 export const gatewayAddress = { namespace: "kube-public", name: "kruntimes-gateway" } as const;
 
@@ -17,6 +18,9 @@ export const functionsPath = (namespace: string): string => `/v1/namespaces/${en
 
 export const callPath = (namespace: string, name: string): string =>
   `${functionsPath(namespace)}/${encodeURIComponent(name)}/call`;
+
+/** The name of the Run that a request with this idempotency key creates. */
+export const nameForKey = (mode: "task" | "session", key: string): string => `${mode}-${sha256(key).slice(0, 20)}`;
 
 /** A Run as programs see it that know nothing of Kubernetes. */
 export interface Task {

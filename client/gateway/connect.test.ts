@@ -1,22 +1,30 @@
 /** The client of the gateway against whatever may answer at its address. */
 import { once } from "node:events";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders } from "node:http";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
-import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
+import { callIdHeader, failureHeader, nameForKey, type Task } from "#api/gateway-api.ts";
+import { sha256 } from "#api/hash.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import { connectGateway } from "./connect.ts";
 import { Gateway } from "./gateway.ts";
 
 type Answer = readonly [code: number, headers: OutgoingHttpHeaders, body: string];
 
-/** Gives the answers one after the other, and hangs up after the last. */
+/** Closes the connection without a response. */
+const hangUp: Answer = [0, {}, ""];
+
+/** Gives the answers one after the other, and hangs up after the last. A `content-length` marks an answer that breaks off. */
 async function serve(...answers: Answer[]) {
   const asked: IncomingMessage[] = [];
   const server = createServer((request, response) => {
     asked.push(request);
     const [code, headers, body] = answers.shift() ?? [];
-    if (code === undefined) response.destroy();
+    if (!code) response.destroy();
+    else if (headers?.["content-length"] !== undefined)
+      response.writeHead(code, headers).write(body ?? "", () => response.destroy());
     else response.writeHead(code, headers).end(body);
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -61,7 +69,8 @@ test.each([
   [503, "<html>no upstream</html>"],
   [302, "no upstream before a login"],
 ])("a %i of a proxy is taken neither for a task nor for the answer of a function", async (code, body) => {
-  const { client } = await serve([code, {}, body], [code, {}, body]);
+  const { url } = await serve([code, {}, body], [code, {}, body]);
+  await using client = connectGateway({ url, token: "secret", retryTimeoutMs: 0 });
   const error = { name: "StatusError", code, message: expect.stringContaining("no upstream") };
   await expect(client.wait("a")).rejects.toMatchObject(error);
   await expect(client.callFunction("f")).rejects.toMatchObject(error);
@@ -95,18 +104,74 @@ test("a token that the gateway refuses is renewed, once; a function that says 40
 test("a task is submitted under its key and asked for until it is done", async () => {
   const { client, asked } = await serve(task({}), task({ done: false }), task({ done: true }));
   expect(await client.runTask({ runtime: "bash" }, { key: "once" })).toEqual({ name: "a", done: true });
-  expect(said(asked)).toEqual(["POST /tasks", "GET /tasks/a?wait=30s", "GET /tasks/a?wait=30s"]);
+  expect(said(asked)).toEqual(["POST /tasks", "GET /tasks/a?wait=10s", "GET /tasks/a?wait=10s"]);
   expect(asked[0]?.headers["idempotency-key"]).toBe("once");
 });
 
 test("a session that never opens says why, and is not left behind", async () => {
-  const { client, asked } = await serve(task({}), task({ done: true, phase: "Failed", message: "no source" }));
+  const { client, asked } = await serve(
+    task({}),
+    task({ done: true, phase: "Failed", message: "no source" }),
+    task({}),
+  );
   await expect(client.openSession({ runtime: "bash" })).rejects.toThrow("session a is Failed: no source");
-  expect(said(asked)).toEqual(["POST /sessions", "GET /sessions/a?wait=30s", "DELETE /tasks/a"]);
+  expect(said(asked)).toEqual(["POST /sessions", "GET /sessions/a?wait=10s", "DELETE /tasks/a"]);
 });
 
 test("a value that JSON cannot say is not sent as an empty body", async () => {
   const { client, asked } = await serve(ofFunction(200, "text/plain", ""));
   await expect(client.callFunction("f", () => 1)).rejects.toThrow("a function cannot be sent as JSON");
   expect(asked).toEqual([]);
+});
+
+const brokenOff = (body: string): Answer => [200, { "content-length": 99 }, body];
+
+test.each<[string, Answer]>([
+  ["a 429", [429, { [failureHeader]: "TooManyRequests" }, ""]],
+  ["a 504 of a proxy", [504, {}, "<html>"]],
+  ["a closed connection", hangUp],
+  ["a response that breaks off", brokenOff('{"na')],
+])(
+  "after %s, a task is submitted with the same key and polled again, but a call is not repeated",
+  async (_, failed) => {
+    const { client, asked } = await serve(failed, task({}), failed, task({ done: true }), failed);
+    expect(await client.runTask({ runtime: "bash" })).toMatchObject({ done: true });
+    await expect(client.callFunction("f")).rejects.toThrow();
+    expect(said(asked)).toEqual([
+      "POST /tasks",
+      "POST /tasks",
+      "GET /tasks/a?wait=10s",
+      "GET /tasks/a",
+      "POST /functions/f/call",
+    ]);
+    expect(asked[1]?.headers["idempotency-key"]).toBe(String(asked[0]?.headers["idempotency-key"]));
+  },
+);
+
+test("aborting between two submissions cancels the task that the first may have created", async () => {
+  const { client, asked } = await serve([503, { "retry-after": "100" }, ""], task({}));
+  const stop = new AbortController();
+  const running = client.runTask({ runtime: "bash" }, { key: "once", signal: stop.signal });
+  await expect.poll(() => asked.length).toBe(1);
+  stop.abort(new Error("stop"));
+  await expect(running).rejects.toThrow("stop");
+  expect(said(asked)).toEqual(["POST /tasks", `DELETE /tasks/${nameForKey("task", "once")}`]);
+});
+
+test("closing the client ends its retries", async () => {
+  const { client, asked } = await serve([503, { "retry-after": "100" }, ""]);
+  const waiting = expect(client.wait("a")).rejects.toThrow("was closed");
+  await expect.poll(() => asked.length).toBe(1);
+  await client.close();
+  await waiting;
+});
+
+test("a download continues after a broken connection and after a response that ends early", async () => {
+  const directory = await mkdtemp(`${tmpdir()}/krt-download-`);
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const { client } = await serve(brokenOff("ab"), [200, {}, "abcd"], [200, { etag: 'W/"other"' }, "abcdef"]);
+  const artifacts = [{ name: "f", type: "File", sizeBytes: 6, digest: `sha256:${sha256("abcdef")}` }] as const;
+  const done: Task = { name: "a", namespace: "team", phase: "Succeeded", done: true, outputs: {}, artifacts };
+  await client.download(done, "f", `${directory}/f`);
+  expect(await readFile(`${directory}/f`, "utf8")).toBe("abcdef");
 });

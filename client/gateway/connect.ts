@@ -1,4 +1,3 @@
-import { json } from "node:stream/consumers";
 import type { Task } from "#api/gateway-api.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { sessionProtocol } from "#api/session-api.ts";
@@ -14,14 +13,20 @@ import type { Sandbox } from "#client/sessions/sandbox.ts";
 import { systemClock as clock } from "#kube/system-clock.ts";
 import { systemRandom as random } from "#kube/system-random.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { Gateway, type GatewayRequest } from "./gateway.ts";
+import { Gateway } from "./gateway.ts";
 import type { GatewayPlace } from "./place.ts";
+import { TaskApi } from "./task-api.ts";
 
 export interface GatewayOptions extends GatewayPlace {
   /** A token of the cluster; a function is asked before each request, for tokens that are renewed. */
   readonly token: string | (() => string | Promise<string>);
   /** Default `default`. */
   readonly namespace?: string | undefined;
+  /**
+   * How long to retry after a 429, a 5xx or a broken connection, in milliseconds. The default is 2 minutes, and 0 turns retries off.
+   * Function calls are never retried.
+   */
+  readonly retryTimeoutMs?: number | undefined;
 }
 
 /** A cluster as its gateway shows it. Every refusal is a StatusError. Logs come from the API server: `connect()` has them. */
@@ -46,36 +51,20 @@ const whyEnded = ({ name, phase, reason, message }: Task) =>
   `session ${name} is ${[phase, reason, message].filter(Boolean).join(": ")}`;
 
 /** Opens a cluster by the address of its Runtime Gateway and a token, for programs without a kubeconfig. Nothing is sent yet. */
-export function connectGateway({ token, namespace = "default", ...place }: GatewayOptions): GatewayClient {
+export function connectGateway(options: GatewayOptions): GatewayClient {
+  const { token, namespace = "default", retryTimeoutMs = 120_000, ...place } = options;
+  if (!(retryTimeoutMs >= 0)) throw new RangeError(`retryTimeoutMs must be 0 or more, but it is ${retryTimeoutMs}`);
   const headers = async () => ({
     authorization: `Bearer ${(typeof token === "string" ? token : await token()).trim()}`,
   });
   const gateway = new Gateway(place, async () => ({ headers: await headers() }), clock);
-  const at = (parts: TemplateStringsArray, ...names: string[]) =>
-    `/v1/namespaces/${encodeURIComponent(namespace)}${String.raw(parts, ...names.map(encodeURIComponent))}`;
-  const ask = async (request: GatewayRequest) => (await json((await gateway.send(request)).body)) as Task;
-
-  async function until(path: string, holds: (task: Task) => boolean, signal?: AbortSignal): Promise<Task> {
-    for (;;) {
-      const task = await ask({ method: "GET", path: `${path}?wait=30s`, signal });
-      if (task.done || holds(task)) return task;
-    }
-  }
-
-  const submit = (path: string, spec: RunSpec, key = random.uuid()) =>
-    ask({
-      method: "POST",
-      path,
-      headers: { "idempotency-key": key, "content-type": "application/json" },
-      body: Buffer.from(JSON.stringify(spec)),
-    });
-  const wait = (name: string, signal?: AbortSignal) => until(at`/tasks/${name}`, () => false, signal);
-  // After another error, which is the one to tell.
-  const cancel = (name: string) => ask({ method: "DELETE", path: at`/tasks/${name}` }).catch(() => {});
+  const tasks = new TaskApi({ gateway, namespace, retryTimeoutMs, clock, random });
+  const { at } = tasks;
+  const wait = (name: string, signal?: AbortSignal) => tasks.until(at`/tasks/${name}`, () => false, signal);
 
   async function join(name: string, signal: AbortSignal | undefined) {
     const path = at`/sessions/${name}`;
-    const opened = await until(path, isOpen, signal);
+    const opened = await tasks.until(path, isOpen, signal);
     if (opened.done) throw new SessionEndedError(whyEnded(opened));
     const { openWebSocket } = await import("#kube/web-socket.ts");
     const url = place.url.replace(/^http/, "ws").replace(/\/$/, "") + at`/sessions/${name}/connect`;
@@ -91,18 +80,17 @@ export function connectGateway({ token, namespace = "default", ...place }: Gatew
       clock,
       random,
       open: async (signal) => openWebSocket({ ...target, headers: await headers(), signal }),
-      whyOver: () => ask({ method: "GET", path }).then((now) => (isOpen(now) ? undefined : whyEnded(now))),
+      whyOver: () => tasks.ask({ method: "GET", path }).then((now) => (isOpen(now) ? undefined : whyEnded(now))),
     });
     await line.connected;
-    return Object.assign(new ConnectedSession(line, random, () => ask({ method: "DELETE", path })), { name });
+    return Object.assign(new ConnectedSession(line, random, () => tasks.ask({ method: "DELETE", path })), { name });
   }
 
   return {
     wait,
     async runTask(spec, { key, signal } = {}) {
-      signal?.throwIfAborted();
-      const { name } = await submit(at`/tasks`, spec, key);
-      return wait(name, signal).finally(() => signal?.aborted && cancel(name));
+      const { name } = await tasks.create("task", spec, { key, signal });
+      return wait(name, signal).finally(() => signal?.aborted && tasks.cancelQuietly(name));
     },
     async download({ name, artifacts }, artifact, path) {
       const ref = artifacts.find((one) => one.name === artifact);
@@ -111,9 +99,7 @@ export function connectGateway({ token, namespace = "default", ...place }: Gatew
       const file = await systemDownloadFiles.openPartial(path, random.uuid());
       try {
         const download = await Download.begin(ref, file);
-        await download.receive(
-          async () => (await gateway.send({ method: "GET", path: at`/tasks/${name}/artifacts/${artifact}` })).body,
-        );
+        await tasks.download(name, artifact, download);
         await download.verify();
         await file.finish({});
       } catch (error) {
@@ -122,9 +108,10 @@ export function connectGateway({ token, namespace = "default", ...place }: Gatew
       }
     },
     async openSession(options) {
-      options.signal?.throwIfAborted();
-      const { name } = await submit(at`/sessions`, sessionRun(options).spec);
-      return join(name, options.signal).catch((error: unknown) => cancel(name).then(() => Promise.reject(error)));
+      const { name } = await tasks.create("session", sessionRun(options).spec, { signal: options.signal });
+      return join(name, options.signal).catch((error: unknown) =>
+        tasks.cancelQuietly(name).then(() => Promise.reject(error)),
+      );
     },
     callFunction: (name, input, options) => callWithValue(gateway, { namespace, name }, input, options),
     streamFunction: (name, input, options) => streamValues(gateway, { namespace, name }, input, options),

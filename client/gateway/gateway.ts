@@ -1,5 +1,6 @@
 /** Adapter: the connection to the Runtime Gateway of a cluster. */
 
+import tls from "node:tls";
 import { buildConnector, type Dispatcher, Pool } from "undici";
 import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
 import { statusError } from "#kube/http-status.ts";
@@ -14,6 +15,8 @@ export interface GatewayRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
   readonly signal?: AbortSignal | undefined;
+  /** Fails the request when nothing arrives for this long. By default there is no limit, because a function has its own. */
+  readonly idleTimeoutMs?: number;
 }
 
 export interface GatewayAnswer {
@@ -23,11 +26,16 @@ export interface GatewayAnswer {
   readonly body: AsyncIterable<Uint8Array>;
 }
 
+/** The PEM of the CAs that Node.js trusts by default. Versions before 22.15 can list only the bundled ones. */
+export const systemCas = (): string => (tls.getCACertificates?.() ?? tls.rootCertificates).join("\n");
+
 /** Sends requests in the name of a user of the cluster. */
 export class Gateway {
   readonly #credentials: (renew: boolean) => Promise<Credentials>;
   readonly #clock: Clock;
   readonly #pool: Pool;
+  readonly #closing = new AbortController();
+  #hasConnected = false;
   readonly url: string;
 
   constructor({ url, ca }: GatewayPlace, credentials: (renew: boolean) => Promise<Credentials>, clock: Clock) {
@@ -37,8 +45,8 @@ export class Gateway {
     this.#pool = new Pool(new URL(url).origin, {
       allowH2: false,
       pipelining: 1,
-      headersTimeout: 0, // how long a call may take is the business of its function
-      bodyTimeout: 0,
+      // Load balancers drop idle connections silently, and a function call that is sent into one cannot be repeated.
+      keepAliveMaxTimeout: 25_000,
       connect(options, done) {
         // A kubeconfig may have a certificate in place of a token.
         credentials(false)
@@ -47,7 +55,19 @@ export class Gateway {
           )
           .catch((error: Error) => done(error, null));
       },
+    }).once("connect", () => {
+      this.#hasConnected = true;
     });
+  }
+
+  /** Whether a connection has ever been established. */
+  get hasConnected(): boolean {
+    return this.#hasConnected;
+  }
+
+  /** Aborted by {@link close}. */
+  get closed(): AbortSignal {
+    return this.#closing.signal;
   }
 
   /**
@@ -61,7 +81,8 @@ export class Gateway {
     );
   }
 
-  async #send({ method, path, headers, body, signal }: GatewayRequest, renew: boolean): Promise<GatewayAnswer> {
+  async #send(request: GatewayRequest, renew: boolean): Promise<GatewayAnswer> {
+    const { method, path, headers, body, signal, idleTimeoutMs = 0 } = request;
     const { headers: identity } = await this.#credentials(renew);
     let answer: Dispatcher.ResponseData;
     try {
@@ -70,6 +91,8 @@ export class Gateway {
         path: `${new URL(this.url).pathname.replace(/\/$/, "")}${path}`,
         headers: { ...headers, ...identity },
         body: body ?? null,
+        headersTimeout: idleTimeoutMs,
+        bodyTimeout: idleTimeoutMs,
         ...(signal !== undefined && { signal }),
       });
     } catch (error) {
@@ -81,11 +104,12 @@ export class Gateway {
     if (isAnswer && answer.headers[failureHeader] === undefined)
       return { code: answer.statusCode, headers: answer.headers, body: answer.body };
     const retryAfter = answer.headers["retry-after"];
-    const text = await answer.body.text();
+    const text = await answer.body.text().catch(() => ""); // the status code is enough if the connection breaks
     throw statusError(`${method} ${path}`, answer.statusCode, text, retryAfter?.toString(), this.#clock.now());
   }
 
   close(): Promise<void> {
+    this.#closing.abort(new TransportError(`the client of the gateway at ${this.url} was closed`));
     return this.#pool.destroy();
   }
 }

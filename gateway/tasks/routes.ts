@@ -7,9 +7,10 @@ import { runs } from "#api/resources.ts";
 import { artifactsOfRun } from "#client/artifacts/artifact-refs.ts";
 import { ArtifactNotReadableError, readArtifact } from "#client/artifacts/artifacts.ts";
 import { cancelRun, createRun, hasEnded } from "#client/runs/runs.ts";
+import { orNothing } from "#kube/or-nothing.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
-import { failure, isAlreadyExists, StatusError } from "#kube/transport.ts";
+import { failure, isAlreadyExists, isOverQuota, StatusError } from "#kube/transport.ts";
 import { watchObject } from "#kube/watch-object.ts";
 import { tokenOf } from "../access/access.ts";
 import { authorizationOf } from "../access/credentials.ts";
@@ -149,8 +150,11 @@ async function submit(
   try {
     return { run: await createRun(wanted, place), isNew: true };
   } catch (error) {
-    if (!isAlreadyExists(error)) throw error;
-    const run = await place.client.of(runs).get({ name: wanted.metadata.name ?? "", namespace: place.namespace });
+    const { name } = wanted.metadata;
+    // The API server checks the quota before the name, and the earlier request may have used up the quota.
+    if (name === undefined || !(isAlreadyExists(error) || isOverQuota(error))) throw error;
+    const run = await orNothing(place.client.of(runs).get({ name, namespace: place.namespace }));
+    if (run === undefined) throw error;
     checkRepeated(run, wanted);
     return { run, isNew: false };
   }

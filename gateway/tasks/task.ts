@@ -1,5 +1,5 @@
-import type { Task } from "#api/gateway-api.ts";
-import { hash8, sha256 } from "#api/hash.ts";
+import { nameForKey, type Task } from "#api/gateway-api.ts";
+import { hash8 } from "#api/hash.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
@@ -64,7 +64,7 @@ export function runOf(
   if (key !== undefined && !keyForm.test(key)) {
     throw badRequest("the header Idempotency-Key takes 1 to 255 letters, digits and . : + / = _ -");
   }
-  const name = key === undefined ? { generateName: `${mode}-` } : { name: `${mode}-${sha256(key).slice(0, 20)}` };
+  const name = key === undefined ? { generateName: `${mode}-` } : { name: nameForKey(mode, key) };
   const metadata = {
     ...name,
     namespace,

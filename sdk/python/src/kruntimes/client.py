@@ -7,10 +7,10 @@ import json
 import os
 import uuid
 from time import sleep
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Callable, Mapping, Sequence
 from contextlib import contextmanager
 from types import TracebackType
-from typing import Any
+from typing import Any, TypeVar
 
 import httpx
 
@@ -18,6 +18,9 @@ from . import places, requests
 from .session import Session
 from .errors import KruntimesError, NotConfiguredError, SessionEndedError, TaskFailedError, UnreachableError
 from .models import LogLine, Task, task_of
+from .retries import FIRST_CONTACT_TIMEOUT, RETRY_TIMEOUT, Backoff, is_retryable
+
+T = TypeVar("T")
 
 NO_LOGS = (
     "logs come from the API server of the cluster, not from its gateway: "
@@ -27,13 +30,21 @@ LOG_PAUSES = (0.1, 0.5, 2, *[5] * 24)
 """Seconds before each try to open a log again: two minutes in all, as for `krt logs`."""
 TIMEOUT = httpx.Timeout(10, read=None)
 """How long an answer may take is the business of the task or function."""
+IDLE_TIMEOUT = httpx.Timeout(10, read=45, pool=None)
+"""For requests that can be retried: a connection that is silent for this long counts as broken."""
+BROKEN_CONNECTION = (httpx.ReadError, httpx.ReadTimeout, httpx.WriteError, httpx.RemoteProtocolError)
+"""Errors that can happen only after a connection was established."""
 
 
 class Cluster:
     """A cluster with kruntimes, used with the rights of a token or a kubeconfig. Made by `connect()`."""
 
-    def __init__(self, place: places.Place) -> None:
+    def __init__(self, place: places.Place, retry_timeout: float = RETRY_TIMEOUT) -> None:
+        if not retry_timeout >= 0:
+            raise ValueError(f"retry_timeout must be 0 or more, but it is {retry_timeout}")
         self._place = place
+        self._retry_timeout = retry_timeout
+        self._has_connected = False
         self._gateway = httpx.Client(base_url=place.gateway.url, verify=place.gateway.verify, timeout=TIMEOUT)
         self._api = (
             httpx.Client(base_url=place.api.url, verify=place.api.verify, timeout=TIMEOUT) if place.api else None
@@ -137,7 +148,7 @@ class Cluster:
                 if is_whole:
                     return
             except KruntimesError as error:
-                if not has_begun or failures == len(LOG_PAUSES) or not requests.may_heal(error):
+                if not has_begun or failures == len(LOG_PAUSES) or not is_retryable(error):
                     raise
                 sleep(LOG_PAUSES[failures])
                 failures += 1
@@ -146,14 +157,23 @@ class Cluster:
         """Downloads an artifact. The file is there whole, with the right digest, or not at all."""
         target = os.fspath(path)
         partial = f"{target}.{uuid.uuid4().hex[:8]}.part"
-        try:
-            with self._send(requests.artifact(self.namespace, task, artifact)) as answer:
+
+        def receive(request: requests.Request) -> tuple[str, str | None]:
+            with self._send(request, timeout=IDLE_TIMEOUT) as answer:
                 digest = hashlib.sha256()
-                with open(partial, "xb") as file:
+                with open(partial, "wb") as file:
                     for chunk in answer.iter_bytes():
                         file.write(chunk)
                         digest.update(chunk)
-                check(artifact, digest.hexdigest(), answer)
+                return f"sha256:{digest.hexdigest()}", requests.digest_in_etag(answer)
+
+        try:
+            received, expected = self._retry(receive, requests.artifact(self.namespace, task, artifact))
+            if expected is None:
+                stored = self.task(task)
+                expected = next((one.digest for one in stored.artifacts if one.name == artifact), None)
+            if received != expected:
+                raise KruntimesError(f"artifact {artifact} did not arrive whole; download it again")
             os.replace(partial, target)
         finally:
             if os.path.exists(partial):
@@ -173,25 +193,53 @@ class Cluster:
         self.close()
 
     def _json(self, request: requests.Request) -> Any:
-        with self._send(request) as answer:
+        return self._retry(self._json_once, request)
+
+    def _json_once(self, request: requests.Request) -> Any:
+        with self._send(request, timeout=IDLE_TIMEOUT) as answer:
             answer.read()
             return answer.json()
 
+    def _retry(self, attempt: Callable[[requests.Request], T], request: requests.Request) -> T:
+        """Repeats a request after a 429, a 5xx or a broken connection. Never use it for a function call."""
+        backoff = Backoff()
+        while True:
+            try:
+                return attempt(request)
+            except KruntimesError as error:
+                timeout = self._retry_timeout if self._has_connected else min(self._retry_timeout, FIRST_CONTACT_TIMEOUT)
+                pause = backoff.pause_after(error, timeout)
+                if pause is None:
+                    raise
+            sleep(pause)
+            request = request.without_wait()
+
     @contextmanager
     def _send(
-        self, request: requests.Request, client: httpx.Client | None = None, server: places.Server | None = None
+        self,
+        request: requests.Request,
+        client: httpx.Client | None = None,
+        server: places.Server | None = None,
+        timeout: httpx.Timeout = TIMEOUT,
     ) -> Iterator[httpx.Response]:
         at = server or self._place.gateway
         headers = {**request.headers, **at.headers()}
         try:
             with (client or self._gateway).stream(
-                request.method, request.path, params=dict(request.params), headers=headers, content=request.content
+                request.method,
+                request.path,
+                params=dict(request.params),
+                headers=headers,
+                content=request.content,
+                timeout=timeout,
             ) as answer:
+                self._has_connected |= client is None
                 if requests.failed(answer):
                     answer.read()
                     raise requests.failure(answer)
                 yield answer
         except httpx.TransportError as error:
+            self._has_connected |= client is None and isinstance(error, BROKEN_CONNECTION)
             raise UnreachableError(f"{at.url} does not answer: {error}") from error
 
 
@@ -229,12 +277,6 @@ def pages_of(answer: httpx.Response, follow: bool) -> Iterator[Any]:
         yield json.loads(answer.read())
 
 
-def check(artifact: str, digest: str, answer: httpx.Response) -> None:
-    """Raises when the bytes are not those that were stored."""
-    if answer.headers.get("etag") != f'"sha256:{digest}"':
-        raise KruntimesError(f"artifact {artifact} did not arrive whole; download it again")
-
-
 def connect(
     *,
     gateway: str | None = None,
@@ -243,7 +285,11 @@ def connect(
     namespace: str | None = None,
     kubeconfig: str | None = None,
     context: str | None = None,
+    retry_timeout: float = RETRY_TIMEOUT,
 ) -> Cluster:
     """Opens a cluster: by the address of its gateway and a token (`KRUNTIMES_GATEWAY`, `KRUNTIMES_TOKEN`, and `KRUNTIMES_CA` for a
-    file with its authority), or by a kubeconfig as kubectl does."""
-    return Cluster(places.find(gateway, token, ca, namespace, kubeconfig, context))
+    file with its authority), or by a kubeconfig as kubectl does.
+
+    Requests other than function calls are retried for `retry_timeout` seconds after a 429, a 5xx or a broken connection.
+    """
+    return Cluster(places.find(gateway, token, ca, namespace, kubeconfig, context), retry_timeout)

@@ -107,6 +107,8 @@ def _advertised(api: Server, settings: object) -> Server:
             f"the cluster at {api.url} has no Runtime Gateway: install its chart with gateway.enabled=true"
         )
     trust = _trusting(None, settings, data.get("ca.crt"))
+    if data.get("trustSystemCAs") == "true":
+        trust.load_default_certs()
     return Server(data["url"].rstrip("/"), trust, api.headers)
 
 

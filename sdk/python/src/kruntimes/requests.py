@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import json
+import re
+import uuid
 from base64 import b64decode
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import quote
 
 import httpx
 
-from .errors import StatusError, UnreachableError, error_of
+from .errors import error_of
 from .models import LogLine
 
-WAIT = "30s"
-"""So long the gateway holds an answer back; then it is asked again."""
+WAIT = "10s"
+"""How long the gateway holds a poll. Envoy's default timeout is 15 seconds, and many load balancers use 30."""
 
 
 @dataclass(frozen=True)
@@ -25,6 +27,10 @@ class Request:
     params: Mapping[str, str] = field(default_factory=dict)
     headers: Mapping[str, str] = field(default_factory=dict)
     content: bytes = b""
+
+    def without_wait(self) -> Request:
+        """A retry does not wait, so it also succeeds behind a proxy whose timeout is shorter than the poll."""
+        return replace(self, params={name: value for name, value in self.params.items() if name != "wait"})
 
 
 def submit(
@@ -69,7 +75,8 @@ def open_session(namespace: str, runtime: str, env: Mapping[str, str], idle_time
         **({"isolation": "Pod"} if isolated else {}),
     }
     path = f"/v1/namespaces/{quote(namespace, safe='')}/sessions"
-    return Request("POST", path, {"wait": WAIT}, {"content-type": "application/json"}, json.dumps(spec).encode())
+    headers = {"idempotency-key": uuid.uuid4().hex, "content-type": "application/json"}
+    return Request("POST", path, {"wait": WAIT}, headers, json.dumps(spec).encode())
 
 
 def session(namespace: str, name: str, method: str = "GET", wait: bool = False) -> Request:
@@ -99,11 +106,10 @@ def failed(answer: httpx.Response) -> bool:
     return "kruntimes-failure" in answer.headers or not (answer.is_success or "kruntimes-call-id" in answer.headers)
 
 
-def may_heal(error: Exception) -> bool:
-    """Whether the same request may have an answer later."""
-    if isinstance(error, StatusError):
-        return error.code == 429 or error.code >= 500
-    return isinstance(error, UnreachableError)
+def digest_in_etag(answer: httpx.Response) -> str | None:
+    """A proxy that compresses a response makes its ETag weak, adds a suffix to it, or removes it."""
+    found = re.search("sha256:[0-9a-f]{64}", answer.headers.get("etag", ""))
+    return found.group() if found else None
 
 
 def failure(answer: httpx.Response) -> Exception:

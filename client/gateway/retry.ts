@@ -1,0 +1,43 @@
+import { backoff } from "#kube/backoff.ts";
+import { type Clock, type Random, sleep } from "#kube/ports.ts";
+import { StatusError, TransportError } from "#kube/transport.ts";
+
+const firstPauseMs = 100;
+const longestPauseMs = 5000;
+
+export interface RetryOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  /** How long to keep trying after the first failure. It is called after each failure. */
+  readonly timeoutMs: () => number;
+  /** Prevents further attempts. It does not interrupt the current one. */
+  readonly signal: AbortSignal;
+}
+
+const isRetryable = (error: unknown) =>
+  error instanceof TransportError || (error instanceof StatusError && (error.code === 429 || error.code >= 500));
+
+/**
+ * Repeats a request after a 429, a 5xx or a broken connection. Use it only for requests that are safe to repeat.
+ * @throws the last error, or the reason of the signal
+ */
+export async function withRetries<T>(
+  attempt: (failures: number) => Promise<T>,
+  { clock, random, timeoutMs, signal }: RetryOptions,
+): Promise<T> {
+  let firstFailedAt: number | undefined;
+  for (let failures = 0; ; failures++) {
+    try {
+      return await attempt(failures);
+    } catch (error) {
+      if (!isRetryable(error)) throw error;
+      const now = clock.monotonic();
+      firstFailedAt ??= now;
+      const retryAfterMs = error instanceof StatusError ? (error.retryAfterMs ?? 0) : 0;
+      const pauseMs = retryAfterMs + backoff(failures + 1, firstPauseMs, longestPauseMs, random);
+      if (now + pauseMs > firstFailedAt + timeoutMs()) throw error;
+      await sleep(clock, pauseMs, signal);
+      signal.throwIfAborted();
+    }
+  }
+}
