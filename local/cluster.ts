@@ -146,7 +146,7 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
   const node = createNode({
     ...deps,
     layout,
-    processes: systemProcesses(options.entry, clock),
+    processes: systemProcesses(options.entry, layout, clock),
     directories: systemDirectories,
     logs,
     agentEnv: { KRUNTIMES_API_SERVER: endpoint.url, KRUNTIMES_TOKEN_FILE: layout.tokenFile },

@@ -131,6 +131,11 @@ export interface ExecutorHealth {
   readonly operations?: boolean;
   /** Those for which processes may be left: see {@link ExecuteRequest.backgroundOwner}. Absent where none ever are. */
   readonly backgroundOwners?: readonly string[];
+  /**
+   * Attempts that have started an operation and were not forgotten. They can have background processes even when
+   * {@link ExecutorClient.list} shows none of their operations.
+   */
+  readonly openAttempts?: readonly ExecutionId[];
   /** When memory runs out the kernel ends the whole container. */
   readonly oomGroup?: boolean;
   /** UID of the Run that had most of the memory when the boot before this one ended; empty or absent when it is not known. */

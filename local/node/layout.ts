@@ -1,4 +1,4 @@
-import { type ReferenceKind, referencePaths } from "#api/pod-layout.ts";
+import { podVolumes, type ReferenceKind, referencePaths } from "#api/pod-layout.ts";
 
 /** Where a local cluster keeps things, below its state directory. Names only, nothing is made here. */
 export interface NodeLayout {
@@ -15,6 +15,8 @@ export interface NodeLayout {
   artifactSocket(podUid: string): string;
   /** The same for sessions and functions. */
   serviceSocket(podUid: string): string;
+  /** Socket of a Pod's executor. Its path also identifies the processes that the executor starts. */
+  executorSocket(podUid: string): string;
   /** Directory that stands for a PersistentVolumeClaim. */
   claim(namespace: string, name: string): string;
   /** Output of one container of a Pod. */
@@ -35,6 +37,7 @@ export function nodeLayout(stateDirectory: string): NodeLayout {
     podReference: (uid, kind, name) => `${podDirectory(uid)}/references/${referencePaths[kind]}/${name}`,
     artifactSocket: (uid) => `${podDirectory(uid)}/artifacts.sock`,
     serviceSocket: (uid) => `${podDirectory(uid)}/services.sock`,
+    executorSocket: (uid) => `${podDirectory(uid)}/${podVolumes.socket}/executor.sock`,
     claim: (namespace, name) => `${stateDirectory}/claims/${namespace}/${name}`,
     containerLog: (uid, container) => `${podDirectory(uid)}/${container}.log`,
     tokenFile: `${stateDirectory}/token`,

@@ -3,7 +3,9 @@ import { closeSync, openSync } from "node:fs";
 import { readdir, readFile } from "node:fs/promises";
 import type { Clock } from "#kube/ports.ts";
 import { sleep } from "#kube/ports.ts";
+import { killExecutorProcesses } from "#runtime/executor/leftovers.ts";
 import { executorNodeArguments } from "#runtime/executor/node-arguments.ts";
+import type { NodeLayout } from "./layout.ts";
 import { followLines } from "./lines.ts";
 import { type Process, type Processes, podMark, type StartRequest } from "./processes.ts";
 
@@ -14,17 +16,19 @@ const inherited = ["PATH", "LANG", "LC_ALL", "TZ", "HOME", "USER", "TMPDIR"];
  * Real processes of this machine.
  * @param entry node and the program that takes a component and its flags: `[node, bin/kruntimes.mjs]`
  */
-export function systemProcesses(entry: readonly string[], clock: Clock): Processes {
+export function systemProcesses(entry: readonly string[], layout: NodeLayout, clock: Clock): Processes {
   return {
     start: (request) => startProcess(entry, request),
     async endPod(podUid, except = new Set()) {
       // What is signalled may have forked meanwhile: look again until nothing is left.
       for (;;) {
         const pids = (await markedProcesses(`${podMark}=${podUid}`)).filter((pid) => !except.has(pid));
-        if (pids.length === 0) return;
+        if (pids.length === 0) break;
         for (const pid of pids) signalProcess(pid, "SIGKILL");
         await sleep(clock, 5);
       }
+      // Daemons that have overwritten their environment no longer carry the Pod's mark.
+      await killExecutorProcesses(layout.executorSocket(podUid), clock);
     },
   };
 }

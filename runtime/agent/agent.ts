@@ -8,7 +8,7 @@ import { done } from "#kube/outcome.ts";
 import { sleep } from "#kube/ports.ts";
 import { resumption } from "#machines/attempt.ts";
 import { createBackgroundEnder, isOver } from "#runtime/agent/sharing/background.ts";
-import { type ExecutionSummary, executionKey } from "#runtime/executor-client.ts";
+import { type ExecutionId, type ExecutionSummary, executionKey } from "#runtime/executor-client.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { AttemptRunner, type RunnerContext } from "./attempt-runner.ts";
 import { fits } from "./capacity.ts";
@@ -36,6 +36,13 @@ const keepLogsMs = 15_000;
 
 /** Claimed, and not over. */
 const isAtWork = ({ status }: Run) => ["Running", "Ready", "Finalizing"].includes(status?.phase ?? "");
+
+interface ExecutorState {
+  readonly listed: readonly ExecutionSummary[];
+  readonly openAttempts: readonly ExecutionId[];
+  readonly bootId: string;
+  readonly bootTime: number;
+}
 
 export interface Agent {
   /** Resolves when the agent has caught up with what it left before a restart, and takes work. */
@@ -211,15 +218,18 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
 
   /** Joins the Runs that are ours with what the executor knows. Nothing is read from disk: there is no journal. */
   async function catchUp(): Promise<void> {
-    const { listed, bootId, bootTime } = await askExecutor();
+    const { listed, openAttempts, bootId, bootTime } = await askExecutor();
     const known = new Map(listed.map((summary) => [executionKey(summary), summary]));
+    const owned = new Set<string>();
     for (const run of runInformer.values()) {
       if (run.status?.assignedPodUID !== self.podUid || !isAtWork(run)) continue;
       const key = executionKey({ runUid: run.metadata.uid, attempt: run.status.attempt ?? 0 });
       resume(run, known.get(key), { bootId, bootTime });
-      for (const [other, { runUid }] of known) if (runUid === run.metadata.uid) known.delete(other);
+      owned.add(run.metadata.uid);
     }
-    const strays = [...known.values()].map(({ runUid, attempt }) => endStray({ runUid, attempt }));
+    const attempts = [...listed, ...openAttempts].map(({ runUid, attempt }) => ({ runUid, attempt }));
+    const unowned = new Map(attempts.filter(({ runUid }) => !owned.has(runUid)).map((id) => [executionKey(id), id]));
+    const strays = [...unowned.values()].map(endStray);
     keeper?.keepLeft(({ runUid, attempt }) => runners.get(runUid)?.id.attempt === attempt, life.signal);
     // With its Run the knowledge has gone in which directory a program works, so none is removed before all have ended.
     endingStrays = Promise.all(strays).then(() => {
@@ -260,13 +270,13 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
   }
 
   /** What the executor knows and which boot of it that is; waits until it answers. */
-  async function askExecutor(): Promise<{ listed: readonly ExecutionSummary[]; bootId: string; bootTime: number }> {
+  async function askExecutor(): Promise<ExecutorState> {
     for (;;) {
       try {
         const before = await executor.health(life.signal);
         const listed = await executor.list();
-        const { bootId, bootTime } = await executor.health(life.signal);
-        if (bootId === before.bootId) return { listed, bootId, bootTime };
+        const { bootId, bootTime, openAttempts = [] } = await executor.health(life.signal);
+        if (bootId === before.bootId) return { listed, openAttempts, bootId, bootTime };
       } catch (error) {
         life.signal.throwIfAborted();
         logger.debug("the executor does not answer yet", { error });
@@ -297,7 +307,9 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
         // For workspaces that were over while no agent was there, or before their last Run was.
         for (const owner of health.backgroundOwners ?? []) ender.enqueue(owner);
       } catch (error) {
-        logger.debug("the executor does not answer", { error });
+        // An executor that its watchdog kills cannot log the reason itself.
+        if (ready) logger.warn("the executor stopped responding", { error });
+        else logger.debug("the executor does not answer", { error });
       }
       const isSpent = deps.oneRun?.isTaken && runners.size === 0;
       setReady(healthy && !draining && !isSpent);

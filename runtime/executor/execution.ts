@@ -9,6 +9,7 @@ import type { Libc } from "#runtime/executor/libc.ts";
 import type { Memory, MemoryAccount } from "#runtime/executor/memory/port.ts";
 import type { PipeSource } from "#runtime/executor/pipes.ts";
 import { type ProcessListener, type RunningProcess, startProcess } from "#runtime/executor/process.ts";
+import type { ProcessTags } from "#runtime/executor/tags.ts";
 import { startOnTerminal } from "#runtime/executor/terminal.ts";
 import {
   type ExecuteRequest,
@@ -16,6 +17,7 @@ import {
   type ExecutionId,
   ExecutionNotFoundError,
   type ExecutionSummary,
+  ExecutorUnavailableError,
   type ExitCause,
   executionKey,
   type InputRequest,
@@ -34,6 +36,7 @@ export interface ExecutionWorld extends KillWorld {
   readonly retainedBytes: number;
   readonly memory: Memory;
   readonly background: Background;
+  readonly tags: ProcessTags;
 }
 
 /** How long processes that the first one left behind may take to end by themselves, then between SIGTERM and SIGKILL. */
@@ -43,6 +46,8 @@ const leftoverKillGraceMs = 2000;
 const residueMs = 200;
 /** More than the kernel can hold in two pipes or sockets: what is left there when nobody writes any more is taken at once. */
 const residueBytes = 1024 * 1024;
+/** Less than the deadline of the agent's call, so that calls which the agent has given up do not stay in memory. */
+const inputWaitMs = 20_000;
 const groupPollMs = 25;
 /** A script that is open for writing cannot be executed; two seconds are enough for any fork. */
 const busyTries = 200;
@@ -105,7 +110,11 @@ export class Execution implements ProcessListener {
     const { input } = this.#process ?? {};
     if (input === undefined) throw new ExecutionNotFoundError(this.id);
     if (terminal !== undefined) input.resize(terminal);
-    return input.take(offset, data, end ?? false);
+    const answer = Promise.withResolvers<number>();
+    const giveUp = () => answer.reject(new ExecutorUnavailableError("the program has not read its input yet"));
+    const cancel = this.#world.clock.after(inputWaitMs, giveUp);
+    input.take(offset, data, end ?? false).then(answer.resolve, answer.reject);
+    return answer.promise.finally(cancel);
   }
 
   /** Kills all processes; resolves when they are gone and the end is recorded. Again with less grace: shortens the wait. */
@@ -153,10 +162,11 @@ export class Execution implements ProcessListener {
     for (let tries = 1; ; tries++) {
       try {
         const pipes = terminal === undefined ? await this.#world.pipes.take() : undefined;
-        this.#process =
+        const start = () =>
           terminal === undefined
-            ? await this.#memory.within(() => startProcess(command, pipes, this, this.#world.libc))
-            : await startOnTerminal(command, terminal, this);
+            ? startProcess(command, pipes, this, this.#world.libc)
+            : startOnTerminal(command, terminal, this, this.#world);
+        this.#process = await this.#memory.within(() => this.#world.tags.within(this.id, start));
         this.log.started(this.#world.clock.now());
         return;
       } catch (error) {

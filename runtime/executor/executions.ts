@@ -28,6 +28,7 @@ export class Executions {
   readonly #world: ExecutionWorld;
   readonly #table = new Map<string, Execution>();
   readonly #over = new OverAttempts();
+  readonly #openAttempts = new Map<string, ExecutionId>();
   #stopping = false;
   #cancelSweep: (() => void) | undefined;
   #sweeping: Promise<unknown> = Promise.resolve();
@@ -60,6 +61,8 @@ export class Executions {
     void this.#world.background.endOf(before, 0);
     const execution = new Execution(request, this.#world);
     this.#table.set(key, execution);
+    const attempt = { runUid: request.runUid, attempt: request.attempt };
+    if (request.operation !== undefined) this.#openAttempts.set(executionKey(attempt), attempt);
     void execution.ended.then(() => this.#planSweep());
     await execution.start();
     return { alreadyRunning: false };
@@ -82,6 +85,11 @@ export class Executions {
 
   list(): readonly ExecutionSummary[] {
     return [...this.#table.values()].map((execution) => execution.summary());
+  }
+
+  /** See `openAttempts` of {@link ExecutorHealth}. */
+  get openAttempts(): readonly ExecutionId[] {
+    return [...this.#openAttempts.values()];
   }
 
   /** Takes more of the standard input of an operation. @throws {ExecutionNotFoundError} */
@@ -111,7 +119,9 @@ export class Executions {
     const known = this.#of(id);
     const running = known.find((execution) => !execution.over);
     if (running !== undefined) throw new StillRunningError(running.id);
-    if (known.length > 0) this.#over.add(id);
+    const wasOpen = this.#openAttempts.delete(executionKey(id));
+    if (known.length > 0 || wasOpen) this.#over.add(id);
+    if (wasOpen) this.#planSweep();
     for (const execution of known) {
       this.#table.delete(executionKey(execution.id));
       execution.log.wake();
@@ -152,6 +162,7 @@ export class Executions {
   async #sweep(): Promise<void> {
     const due = this.#world.clock.monotonic() + sweepGraceMs;
     await killAll({ owns: (marks) => this.#isOurs(marks) && !this.#isLive(marks) }, { due }, this.#world);
+    this.#world.tags.prune((id) => this.#table.get(executionKey(id))?.over === false);
   }
 
   #isOurs(marks: Marks): boolean {

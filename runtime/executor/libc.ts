@@ -1,10 +1,12 @@
 /**
  * Adapter: the calls of the C library that start a process without copying ours. Node forks: the kernel copies the page tables of
  * the whole executor, throws them away at once, and faults on each page that we write afterwards. posix_spawn(3) does none of that.
+ * The other calls are those that Node does not offer.
  */
 import { constants } from "node:fs";
 import { isMainThread } from "node:worker_threads";
 import type { Pipe } from "#runtime/executor/pipes.ts";
+import type { WithTag } from "#runtime/executor/tags.ts";
 
 /** A program, and all that its process begins with. No text has a zero byte. */
 export interface Launch {
@@ -30,13 +32,28 @@ export interface Libc {
   groupExists(group: number): boolean;
   /** Takes O_NONBLOCK from an open file that has it. */
   keepBlocking(fd: number): void;
+  /** Keeps a descriptor out of all programs that are started later. */
+  closeOnExec(fd: number): void;
+  readonly withTag: WithTag;
+  /**
+   * Creates a timer that sends SIGKILL to this process, even while the process is stopped. Time in system suspend does not count.
+   * @returns a function that sets the timer, where 0 disarms it; undefined if the kernel denies the timer
+   */
+  createKillTimer(): ((ms: number) => void) | undefined;
 }
 
 // Of Linux on x64 and arm64, with glibc as with musl.
 const O_CLOEXEC = 0o2000000;
+const F_SETFD = 2;
+const FD_CLOEXEC = 1;
 const F_GETFL = 3;
 const F_SETFL = 4;
 const WNOHANG = 1;
+const RLIMIT_LOCKS = 10;
+const CLOCK_MONOTONIC = 1;
+const SIGKILL = 9;
+/** Called by number, because glibc before 2.34 keeps these functions in a library that Node does not load. */
+const [SYS_timer_create, SYS_timer_settime] = process.arch === "arm64" ? [107, 110] : [222, 223];
 /** POSIX_SPAWN_SETSIGDEF, POSIX_SPAWN_SETSIGMASK and POSIX_SPAWN_SETSID. */
 const spawnFlags = 0x04 | 0x08 | 0x80;
 const signalSetBytes = 128;
@@ -45,7 +62,7 @@ const opaqueBytes = 1024;
 
 let loaded: Promise<Libc> | undefined;
 
-/** @throws where that is not to be had: another system, a library older than glibc 2.29, an installation without Koffi's part. */
+/** @throws where that is not to be had: another system, or an installation without Koffi's part. */
 export function loadLibc(): Promise<Libc> {
   loaded ??= load();
   return loaded;
@@ -54,7 +71,6 @@ export function loadLibc(): Promise<Libc> {
 async function load(): Promise<Libc> {
   const isKnown = process.platform === "linux" && ["x64", "arm64"].includes(process.arch);
   if (!isKnown) throw new Error(`${process.platform} on ${process.arch} is not provided for`);
-  if (!isMainThread) throw new Error("a thread is not told when a child ends");
   const { default: koffi } = await import("koffi");
   const library = koffi.load(null);
   const pipe2 = library.func("int pipe2(int *, int)");
@@ -65,8 +81,15 @@ async function load(): Promise<Libc> {
   const begin = library.func("int posix_spawn_file_actions_init(void *)");
   const addOpen = library.func("int posix_spawn_file_actions_addopen(void *, int, const char *, int, int)");
   const addDup2 = library.func("int posix_spawn_file_actions_adddup2(void *, int, int)");
-  const addChdir = library.func("int posix_spawn_file_actions_addchdir_np(void *, const char *)");
+  const addChdir = ifPresent(() => library.func("int posix_spawn_file_actions_addchdir_np(void *, const char *)"));
   const end = library.func("int posix_spawn_file_actions_destroy(void *)");
+  const setLimit = library.func("int setrlimit(int, void *)");
+  const createTimer = library.func("long syscall(long, long, void *, void *)");
+  const setTimer = library.func("long syscall(long, long, long, void *, void *)");
+
+  // struct rlimit: the soft limit, then the hard limit.
+  const ownLimit = new BigUint64Array(2);
+  library.func("int getrlimit(int, void *)")(RLIMIT_LOCKS, ownLimit);
 
   const actions = Buffer.alloc(opaqueBytes);
   const attributes = Buffer.alloc(opaqueBytes);
@@ -94,7 +117,8 @@ async function load(): Promise<Libc> {
       return { readEnd, writeEnd };
     },
     spawn({ path, argv, environment, workingDir, stdio: { input, stdout, stderr } }, exited) {
-      if (begin(actions) !== 0) return undefined;
+      // glibc before 2.29 cannot change the directory, and a worker thread does not receive SIGCHLD.
+      if (addChdir === undefined || !isMainThread || begin(actions) !== 0) return undefined;
       try {
         const failure =
           (input === undefined
@@ -117,5 +141,35 @@ async function load(): Promise<Libc> {
       const flags: number = fcntl(fd, F_GETFL, 0);
       if (flags >= 0 && (flags & constants.O_NONBLOCK) !== 0) fcntl(fd, F_SETFL, flags & ~constants.O_NONBLOCK);
     },
+    closeOnExec: (fd) => fcntl(fd, F_SETFD, FD_CLOEXEC),
+    withTag(tag, start) {
+      // This fails under a lower hard limit. The process then has only the marks in its environment.
+      setLimit(RLIMIT_LOCKS, ownLimit.with(0, tag));
+      try {
+        return start();
+      } finally {
+        setLimit(RLIMIT_LOCKS, ownLimit);
+      }
+    },
+    createKillTimer() {
+      // struct sigevent has 64 bytes. The signal follows an 8-byte value, and SIGEV_SIGNAL is 0.
+      const event = new Int32Array(16).with(2, SIGKILL);
+      if (createTimer(SYS_timer_create, CLOCK_MONOTONIC, event, answer) !== 0) return undefined;
+      const [timer] = answer;
+      return (ms) => {
+        // struct itimerspec: the interval, then the expiry, each in seconds and nanoseconds.
+        const times = [0, 0, Math.floor(ms / 1000), Math.floor((ms % 1000) * 1e6)];
+        setTimer(SYS_timer_settime, timer, 0, BigInt64Array.from(times, BigInt), null);
+      };
+    },
   };
+}
+
+/** Koffi throws for a function that the library does not have. */
+function ifPresent<T>(find: () => T): T | undefined {
+  try {
+    return find();
+  } catch {
+    return undefined;
+  }
 }

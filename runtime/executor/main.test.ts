@@ -8,8 +8,9 @@ import { Client, credentials, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { killExecutorProcesses } from "#runtime/executor/leftovers.ts";
 import { loadLibc } from "#runtime/executor/libc.ts";
-import { killExecutorProcesses, startExecutor } from "#runtime/executor/main.ts";
+import { startExecutor } from "#runtime/executor/main.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { type ExecutionEvent, ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
@@ -75,6 +76,11 @@ test("what an executor that was killed hard left behind is gone before its succe
   await second.end("SIGTERM");
 });
 
+test("an executor that stops responding is killed, so that its container restarts", async () => {
+  const executor = await startTestExecutor(`${directory}/stuck`, { watchdogMs: 3000 });
+  expect(await executor.end("SIGSTOP")).toEqual({ code: null, signal: "SIGKILL" });
+});
+
 test("a local node can end what an executor left behind, and only that", async () => {
   const [mine, other] = await Promise.all(
     [`${directory}/mine`, `${directory}/other`].map((path) => startTestExecutor(path)),
@@ -137,6 +143,18 @@ test.each([
   const events = await eventsOf(client, id);
   expect([outputOf(events).toString(), outputOf(events, "stderr").toString()]).toEqual([`${kind}\n`, "err\n"]);
   expect(exitOf(events).exitCode).toBe(0);
+  client.close();
+  await executor.stop(0);
+});
+
+test("without the C library a terminal is rejected, because its descriptor would leak", async () => {
+  const socketPath = `${directory}/no-terminal`;
+  const executor = await startExecutor({ socketPath, interpreter: "bash", log: silentLogger, loadLibc: noLibc });
+  const client = new GrpcExecutorClient(socketPath);
+  const id = { runUid: "u", attempt: 1, operation: "shell" };
+  const terminal = { columns: 80, rows: 24 };
+  await client.execute({ ...id, bootId: executor.bootId, workingDir: directory, args: ["sh"], env: {}, terminal });
+  expect(exitOf(await eventsOf(client, id)).message).toContain("reinstall kruntimes with its optional dependencies");
   client.close();
   await executor.stop(0);
 });

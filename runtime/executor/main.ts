@@ -10,13 +10,14 @@ import { Background } from "#runtime/executor/background.ts";
 import type { ExecutionWorld } from "#runtime/executor/execution.ts";
 import { Executions } from "#runtime/executor/executions.ts";
 import { findInterpreter, type InterpreterName } from "#runtime/executor/interpreter.ts";
-import { killAll } from "#runtime/executor/kill.ts";
 import { type Libc, loadLibc } from "#runtime/executor/libc.ts";
 import { systemMemory } from "#runtime/executor/memory/system.ts";
 import { NamedPipes, plainPipes } from "#runtime/executor/pipes.ts";
-import { systemProcesses } from "#runtime/executor/proc-scan.ts";
+import { scanProcesses, systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { serve } from "#runtime/executor/server.ts";
 import { createStderrLogger } from "#runtime/executor/stderr-logger.ts";
+import { ProcessTags } from "#runtime/executor/tags.ts";
+import { defaultWatchdogMs, startWatchdog } from "#runtime/executor/watchdog.ts";
 import type { ExecutorHealth } from "#runtime/executor-client.ts";
 import { retainedBytes } from "#runtime/proto/limits.ts";
 
@@ -30,7 +31,9 @@ export type ExecutorOptions = {
   /** Default: JSON lines on stderr. */
   readonly log?: Logger;
   readonly clock?: Clock;
-  /** Where it fails, processes are started as Node does it, which takes longer. */
+  /** Kills this whole process when it is stuck for this long. Only {@link runExecutor} has a default. */
+  readonly watchdogMs?: number;
+  /** If it fails, Node starts the processes, which takes longer, and there are no terminals, tags or watchdog. */
   readonly loadLibc?: () => Promise<Libc>;
 } & (
   | { readonly interpreter: InterpreterName }
@@ -58,18 +61,30 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   const path = containerEnv.PATH;
   const bootId = randomUUID();
   const bootTime = clock.now();
-  // Before any process is started, which would stand in the way of dividing the cgroup.
-  const { memory, ...ofMemory } = systemMemory(`${socketPath}.largest`, clock, log);
-  const background = new Background({ clock, processes: systemProcesses });
   let withoutLibc: string | undefined;
   const libc = await (options.loadLibc ?? loadLibc)().catch((error: unknown) => {
     withoutLibc = error instanceof Error ? error.message : String(error);
     return undefined;
   });
+  const { watchdogMs } = options;
+  const killAfter = watchdogMs === undefined ? undefined : libc?.createKillTimer();
+  const watchdog = killAfter && watchdogMs ? startWatchdog(killAfter, watchdogMs, clock) : undefined;
+  if (watchdogMs !== undefined && watchdog === undefined) {
+    log.warn("the watchdog is not available, so this executor will not restart if it stops responding");
+  }
+  const tags = new ProcessTags(socketPath, libc?.withTag);
+  const processes = tags.identify({
+    ...systemProcesses,
+    ...(libc && { groupExists: libc.groupExists }),
+    scan: () => scanProcesses(watchdog?.renew),
+  });
+  // Before any process is started, which would stand in the way of dividing the cgroup.
+  const { memory, ...ofMemory } = systemMemory(`${socketPath}.largest`, { clock, processes }, log);
+  const background = new Background({ clock, processes });
   const pipes = libc === undefined ? new NamedPipes(`${socketPath}.pipes`, path) : plainPipes(libc.pipe);
   const world: ExecutionWorld = {
     clock,
-    processes: libc === undefined ? systemProcesses : { ...systemProcesses, groupExists: libc.groupExists },
+    processes,
     pipes,
     libc,
     executor: socketPath,
@@ -78,6 +93,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     retainedBytes: options.retainedBytes ?? retainedBytes,
     memory,
     background,
+    tags,
   };
   const executions = new Executions(bootId, world);
   const found = await executions.clearPredecessors();
@@ -93,10 +109,12 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
       bootTime,
       operations: true,
       backgroundOwners: background.owners,
+      openAttempts: executions.openAttempts,
       ...ofMemory,
     };
   };
   const server = await serve({ socketPath, executions, health, log, clock }).catch(async (error) => {
+    watchdog?.stop();
     await pipes.close();
     throw error;
   });
@@ -108,7 +126,8 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
       stopping ??= executions
         .stop(graceMs)
         .then(() => server.close(goodbyeMs))
-        .finally(() => pipes.close());
+        .finally(() => pipes.close())
+        .finally(() => watchdog?.stop());
       return stopping;
     },
   };
@@ -118,7 +137,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
  * Runs an executor until the process is told to end by SIGTERM or SIGINT. (Reaping orphans is the duty of PID 1, which is
  * tini.) The process ends with 128 + the signal, as one does that does not handle it: a server has not completed, and of a Pod
  * whose containers all ended with 0 the kubelet forgets that it evicted it. When it is killed hard its processes live on until
- * the container ends, or until {@link killExecutorProcesses} or the next executor on the same socket finds them.
+ * the container ends, or until `killExecutorProcesses` or the next executor on the same socket finds them.
  */
 export async function runExecutor(options: ExecutorOptions): Promise<void> {
   const starter = process.ppid;
@@ -126,7 +145,7 @@ export async function runExecutor(options: ExecutorOptions): Promise<void> {
     for (const signal of ["SIGTERM", "SIGINT"] as const)
       process.on(signal, () => done(128 + constants.signals[signal]));
   });
-  const executor = await startExecutor(options);
+  const executor = await startExecutor({ watchdogMs: defaultWatchdogMs, ...options });
   process.exitCode = await Promise.race([told, abandoned(options.socketPath, starter)]);
   await executor.stop(stopGraceMs);
 }
@@ -136,13 +155,4 @@ function abandoned(socketPath: string, starter: number): Promise<number> {
   // A directory that is mounted stays at its path when it is removed, without a link.
   const isGone = () => process.ppid !== starter || !statSync(dirname(socketPath), { throwIfNoEntry: false })?.nlink;
   return new Promise((done) => setInterval(() => isGone() && done(1), 1000).unref());
-}
-
-/**
- * Kills at once whatever the executor on this socket has started and left behind; resolves when it is gone, with the number of
- * processes. In a Pod the container's end does that; a local node, which has no container, calls this after it killed an executor.
- */
-export function killExecutorProcesses(socketPath: string, clock: Clock = systemClock): Promise<number> {
-  const executor = resolve(socketPath);
-  return killAll({ owns: (marks) => marks.executor === executor }, { due: 0 }, { clock, processes: systemProcesses });
 }

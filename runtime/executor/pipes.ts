@@ -3,7 +3,9 @@
  * so `echo oops > /dev/stderr` or `tee /dev/stdout` in a script would fail with "No such device or address". Pipes can.
  */
 import { spawn } from "node:child_process";
-import { closeSync, constants, mkdirSync, openSync, rmSync, unlinkSync } from "node:fs";
+import { closeSync, constants, mkdirSync, openSync, readSync, rmSync, unlinkSync, writeSync } from "node:fs";
+import type { Readable } from "node:stream";
+import { outputChunkBytes } from "#runtime/proto/limits.ts";
 
 /** Both ends of one pipe, open. */
 export interface Pipe {
@@ -123,4 +125,52 @@ export class NamedPipes implements PipeSource {
 export function closePipe(pipe: Pipe): void {
   closeSync(pipe.readEnd);
   closeSync(pipe.writeEnd);
+}
+
+/** More than a pipe or a terminal can hold. The limit only stops a background process that keeps writing. */
+const maxFlushBytes = 1024 * 1024;
+
+/**
+ * Emits the output that a stream has buffered, and then the output that the kernel holds for it, even if the stream is paused.
+ * @param fd the non-blocking descriptor of the stream, if it is known
+ */
+export function flushOutput(stream: Readable, fd: number | undefined): void {
+  if (stream.destroyed) return;
+  while (stream.readableLength > 0) stream.read(Math.min(stream.readableLength, outputChunkBytes));
+  if (fd === undefined) return;
+  const buffer = Buffer.allocUnsafe(outputChunkBytes);
+  for (let total = 0; total < maxFlushBytes; ) {
+    const length = readAvailable(fd, buffer);
+    if (length === 0) return;
+    total += length;
+    stream.emit("data", Buffer.from(buffer.subarray(0, length)));
+  }
+}
+
+function readAvailable(fd: number, buffer: Buffer): number {
+  try {
+    return readSync(fd, buffer);
+  } catch {
+    return 0; // EAGAIN, or EIO from a terminal that no process has open
+  }
+}
+
+/** Writes to a non-blocking descriptor, and returns how many bytes it accepted. */
+export function writeAvailable(fd: number, data: Uint8Array): number {
+  try {
+    return writeSync(fd, data);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "EAGAIN") return 0;
+    throw error;
+  }
+}
+
+/** Keeps the slave device of a terminal open until the returned function is called. */
+export function holdOpen(path: string): () => void {
+  try {
+    const fd = openSync(path, constants.O_RDONLY | constants.O_NOCTTY);
+    return () => closeSync(fd);
+  } catch {
+    return () => {}; // the program is already running, and it may have locked its terminal (TIOCEXCL)
+  }
 }

@@ -9,6 +9,8 @@ export interface ProcessEntry {
   readonly session: number;
   /** Absent when it has none, has overwritten its environment, or belongs to another user. */
   readonly marks: Marks | undefined;
+  /** The soft RLIMIT_LOCKS (see `tags.ts`). Absent if it is unlimited, or if the process belongs to another user. */
+  readonly tag?: bigint | undefined;
 }
 
 export type ProcessSignal = "SIGTERM" | "SIGCONT" | "SIGKILL";
@@ -23,17 +25,21 @@ export interface Processes {
   groupExists(group: number): boolean;
 }
 
+/** @param onProgress called for each process, because a scan can take long in a container that is short of CPU */
+export function scanProcesses(onProgress?: () => void): readonly ProcessEntry[] {
+  const entries: ProcessEntry[] = [];
+  for (const name of readdirSync("/proc")) {
+    const pid = Number(name);
+    if (!Number.isInteger(pid) || pid <= 1 || pid === process.pid) continue;
+    const entry = readProcess(pid);
+    if (entry !== undefined) entries.push(entry);
+    onProgress?.();
+  }
+  return entries;
+}
+
 export const systemProcesses: Processes = {
-  scan() {
-    const entries: ProcessEntry[] = [];
-    for (const name of readdirSync("/proc")) {
-      const pid = Number(name);
-      if (!Number.isInteger(pid) || pid <= 1 || pid === process.pid) continue;
-      const entry = readProcess(pid);
-      if (entry !== undefined) entries.push(entry);
-    }
-    return entries;
-  },
+  scan: scanProcesses,
   signal(pid, signal) {
     try {
       return process.kill(pid, signal);
@@ -55,11 +61,14 @@ function readProcess(pid: number): ProcessEntry | undefined {
   const stat = readProcFile(pid, "stat");
   if (stat === undefined) return undefined;
   // "pid (name) state ppid pgrp session ..."; the name may hold blanks and brackets, so the last bracket counts.
-  const [state, parent, group, session] = stat
+  const fields = stat
     .toString("latin1")
     .slice(stat.lastIndexOf(")") + 2)
     .split(" ");
-  if (state === undefined || state === "Z" || state === "X") return undefined;
+  const [state, parent, group, session] = fields;
+  // The main thread can be a zombie while other threads still run and keep the ports of the process open.
+  const threads = Number(fields[17]);
+  if (state === undefined || state === "X" || (state === "Z" && threads <= 1)) return undefined;
   const environ = readProcFile(pid, "environ");
   return {
     pid,
@@ -67,7 +76,19 @@ function readProcess(pid: number): ProcessEntry | undefined {
     group: Number(group),
     session: Number(session),
     marks: environ === undefined ? undefined : marksIn(environ),
+    tag: readTag(pid),
   };
+}
+
+function readTag(pid: number): bigint | undefined {
+  const [, limit] = /^Max file locks +(\d+)/m.exec(readProcFile(pid, "limits")?.toString("latin1") ?? "") ?? [];
+  if (limit === undefined) return undefined;
+  try {
+    process.kill(pid, 0);
+    return BigInt(limit);
+  } catch {
+    return undefined; // waiting for a process that we cannot signal would never end
+  }
 }
 
 function readProcFile(pid: number, file: string): Buffer | undefined {

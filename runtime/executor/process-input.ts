@@ -15,6 +15,8 @@ export class ProcessInput {
   #ended = false;
   /** One write after the other, so that the offset of each is known. */
   #last: Promise<unknown> = Promise.resolve();
+  /** A repeated call joins the pending one, so that a program that reads nothing does not pile up copies of its input. */
+  readonly #pending = new Map<string, Promise<number>>();
 
   constructor(sink: InputSink, resize?: (size: TerminalSize) => void) {
     this.#sink = sink;
@@ -31,19 +33,25 @@ export class ProcessInput {
    * @returns how many bytes of input have been taken in all; fewer than `offset` where some are missing in between
    */
   take(offset: number, data: Uint8Array, end: boolean): Promise<number> {
-    const taking = this.#last.then(async () => {
-      if (offset > this.#taken || this.#ended) return this.#taken;
-      const fresh = data.subarray(this.#taken - offset);
-      if (fresh.byteLength > 0) await this.#write(fresh);
-      this.#taken += fresh.byteLength;
-      if (end) {
-        this.#ended = true;
-        this.#sink.end();
-      }
-      return this.#taken;
-    });
+    const key = `${offset}/${data.byteLength}/${end}`;
+    const pending = this.#pending.get(key);
+    if (pending !== undefined) return pending;
+    const taking = this.#last.then(() => this.#take(offset, data, end)).finally(() => this.#pending.delete(key));
     this.#last = taking;
+    this.#pending.set(key, taking);
     return taking;
+  }
+
+  async #take(offset: number, data: Uint8Array, end: boolean): Promise<number> {
+    if (offset > this.#taken || this.#ended) return this.#taken;
+    const fresh = data.subarray(this.#taken - offset);
+    if (fresh.byteLength > 0) await this.#write(fresh);
+    this.#taken += fresh.byteLength;
+    if (end) {
+      this.#ended = true;
+      this.#sink.end();
+    }
+    return this.#taken;
   }
 
   /** A program that has closed its input misses nothing by what it does not get. */

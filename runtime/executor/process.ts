@@ -4,7 +4,7 @@ import type { Readable } from "node:stream";
 import { BlockingEnds } from "#runtime/executor/blocking.ts";
 import { type Child, type Command, type Exited, forkChild, spawnChild } from "#runtime/executor/children.ts";
 import type { Libc } from "#runtime/executor/libc.ts";
-import { closePipe, type Pipe } from "#runtime/executor/pipes.ts";
+import { closePipe, flushOutput, type Pipe } from "#runtime/executor/pipes.ts";
 import { ProcessInput } from "#runtime/executor/process-input.ts";
 import type { OutputStream } from "#runtime/executor-client.ts";
 
@@ -21,7 +21,7 @@ export interface RunningProcess {
   /** Reads no output for now; a process that writes more than a pipe holds stands still. */
   pause(): void;
   resume(): void;
-  /** Tells no more output. What lives on may go on printing, and is not ended by SIGPIPE. */
+  /** Reports the output written so far, and discards the rest. Background processes can keep printing without SIGPIPE. */
   abandonOutput(): void;
   /** Absent where standard input is /dev/null. */
   readonly input?: ProcessInput;
@@ -76,7 +76,10 @@ export async function startProcess(
       for (const stream of streams) stream.resume();
     },
     abandonOutput() {
-      for (const stream of streams) stream.removeAllListeners("data").resume();
+      for (const [index, stream] of streams.entries()) {
+        flushOutput(stream, pipes?.[index]?.readEnd);
+        stream.removeAllListeners("data").resume();
+      }
     },
     ...(stdin !== null && { input: new ProcessInput(stdin) }),
   };

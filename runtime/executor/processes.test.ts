@@ -84,6 +84,21 @@ const families: Record<string, { script: string; processes: number }> = {
     processes: 1,
   },
   "a child without our environment": { script: "env -i bash -c 'echo $$; exec sleep 100' & wait", processes: 1 },
+  "an orphan in a new session without our environment": {
+    script: "(env -i setsid bash -c 'echo $$; exec sleep 100' &); sleep 100",
+    processes: 1,
+  },
+  "a daemon whose main thread has exited": {
+    script: `(setsid python3 -uc '
+import ctypes, os, threading, time
+def wait():
+    while ") Z" not in open("/proc/self/stat").read(): time.sleep(0.01)
+    print(os.getpid())
+    time.sleep(100)
+threading.Thread(target=wait).start()
+ctypes.CDLL(None).pthread_exit(None)' &); sleep 100`,
+    processes: 1,
+  },
   "a stopped process": { script: "bash -c 'echo $$; kill -STOP $$; sleep 100' & wait", processes: 1 },
 };
 

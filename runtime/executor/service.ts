@@ -50,7 +50,13 @@ export function runtimeService({ executions, health, log, clock }: ServiceOption
       },
       Health() {
         const { bootTime, ...rest } = health();
-        const absent = { operations: false, oomGroup: false, largestBefore: "", backgroundOwners: [] };
+        const absent = {
+          operations: false,
+          oomGroup: false,
+          largestBefore: "",
+          backgroundOwners: [],
+          openAttempts: [],
+        };
         return { ...absent, ...rest, bootTimeMicros: toMicros(bootTime) };
       },
     },

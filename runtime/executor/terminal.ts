@@ -1,61 +1,113 @@
-/** Adapter: starts one process on a terminal of its own. */
+/**
+ * Adapter: starts a process on a dedicated terminal.
+ *
+ * Only the native module of node-pty is used. Its JavaScript wrapper writes through a TTY stream, which spins on the event loop
+ * while the terminal is full, and it discards unread output 200 ms after the process exits.
+ */
+import { createRequire } from "node:module";
+import { ReadStream } from "node:tty";
+import { type Clock, sleep } from "#kube/ports.ts";
 import { type Command, signalNames } from "#runtime/executor/children.ts";
+import type { Libc } from "#runtime/executor/libc.ts";
+import { flushOutput, holdOpen, writeAvailable } from "#runtime/executor/pipes.ts";
 import type { ProcessListener, RunningProcess } from "#runtime/executor/process.ts";
-import { ProcessInput } from "#runtime/executor/process-input.ts";
+import { type InputSink, ProcessInput } from "#runtime/executor/process-input.ts";
 import type { TerminalSize } from "#runtime/executor-client.ts";
 
+/** The native module of node-pty 1.1.0 (src/unix/pty.cc). */
+interface NativePty {
+  /** @returns the non-blocking master descriptor, the process ID, and the path of the slave device */
+  fork(
+    file: string,
+    args: readonly string[],
+    env: readonly string[],
+    cwd: string,
+    columns: number,
+    rows: number,
+    uid: number,
+    gid: number,
+    utf8: boolean,
+    macOsHelper: string,
+    onExit: (code: number, signal: number) => void,
+  ): { readonly fd: number; readonly pid: number; readonly pty: string };
+  resize(fd: number, columns: number, rows: number): void;
+}
+
+/** Loaded on first use, so that an executor without terminals stays small. */
+function nativePty(): NativePty {
+  return createRequire(import.meta.url)("@lydell/node-pty/requireBinary.js").requireBinary("pty.node");
+}
+
 /**
- * Starts a process that leads a session and group of its own, whose controlling terminal it gets. What it prints is all stdout.
+ * Starts a process that leads a new session and process group, with the terminal as its controlling terminal. All of its output
+ * is stdout.
  *
- * @throws when there is no terminal to be had. A program that cannot be started says so on its terminal, with exit code 1.
+ * @throws when no terminal can be opened. A program that cannot be started reports that on its terminal, with exit code 1.
  */
-export async function startOnTerminal(
+export function startOnTerminal(
   command: Command,
   size: TerminalSize,
   listener: ProcessListener,
-): Promise<RunningProcess> {
-  // Loaded by the first who needs it: an executor without terminals stays small.
-  const { spawn } = await import("@lydell/node-pty");
-  const env = Object.fromEntries(Object.entries(command.env).filter(([, value]) => value !== undefined));
-  const terminal = spawn(command.file, [...command.args], {
-    cwd: command.workingDir,
-    env,
-    name: env.TERM ?? "xterm-256color",
-    cols: size.columns,
-    rows: size.rows,
-    encoding: null,
-  });
-  // Without an encoding the pieces are bytes, whatever the types of the package say.
-  terminal.onData((data: string | Uint8Array) => listener.output("stdout", Buffer.from(data)));
-  // Comes when the terminal is closed: after all output.
-  terminal.onExit(({ exitCode, signal }) => {
+  { libc, clock }: { readonly libc?: Libc | undefined; readonly clock: Clock },
+): RunningProcess {
+  if (libc === undefined) {
+    throw new Error("terminals need the native library of Koffi; reinstall kruntimes with its optional dependencies");
+  }
+  const pty = nativePty();
+  const { file, args, workingDir } = command;
+  const env = Object.entries({ ...command.env, PWD: workingDir, TERM: command.env.TERM ?? "xterm-256color" })
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}=${value}`);
+  let hasExited = false;
+  const master = pty.fork(file, args, env, workingDir, size.columns, size.rows, -1, -1, false, "", (code, signal) => {
+    hasExited = true;
+    // As with SSH, background processes that still hold the terminal do not delay the end. `abandonOutput` reads the rest.
     listener.closed();
-    listener.exited(exitCode, signal ? (signalNames.get(signal) ?? String(signal)) : null);
+    listener.exited(code, signal ? (signalNames.get(signal) ?? String(signal)) : null);
   });
+  // Otherwise every later command would inherit the descriptor, and could read from and type into this terminal.
+  libc.closeOnExec(master.fd);
+  const stream = new ReadStream(master.fd);
+  stream.on("data", (bytes: Buffer) => listener.output("stdout", bytes));
+  stream.on("error", () => {}); // EIO is how a terminal reports that no process has it open
+  // Without this, the stream would close as soon as the program closes the terminal: Node would drop the unread output, and a
+  // program that is still running would get SIGHUP.
+  const release = holdOpen(master.pty);
+  // After the stream is closed, the number of its descriptor may belong to another file.
+  const isOpen = () => !hasExited && !stream.destroyed;
   return {
-    pid: terminal.pid,
-    pause: () => terminal.pause(),
-    resume: () => terminal.resume(),
-    abandonOutput() {},
-    input: new ProcessInput(keyboard(terminal), ({ columns, rows }) => terminal.resize(columns, rows)),
+    pid: master.pid,
+    pause: () => stream.pause(),
+    resume: () => stream.resume(),
+    abandonOutput() {
+      flushOutput(stream, master.fd);
+      stream.removeAllListeners("data").resume();
+      release();
+    },
+    input: new ProcessInput(keyboard(master.fd, isOpen, clock), ({ columns, rows }) => {
+      if (isOpen()) pty.resize(master.fd, columns, rows);
+    }),
   };
 }
 
-/** Ctrl-D: how a terminal says that nothing follows. */
+/** Ctrl-D, which ends the input of a terminal. */
 const endOfInput = Buffer.of(4);
+/** Node cannot wait for a terminal to become writable, so a full terminal is polled with a backoff up to this interval. */
+const longestRetryMs = 50;
 
-/** Bytes are taken as they are, whatever the types of the package say. */
-interface Keyboard {
-  write(data: string | Uint8Array): void;
-}
-
-function keyboard(terminal: Keyboard) {
+/** Writes without blocking. A write completes when the terminal has accepted all of its bytes, or the program has exited. */
+function keyboard(fd: number, isOpen: () => boolean, clock: Clock): InputSink {
+  async function type(data: Uint8Array): Promise<void> {
+    for (let offset = 0, retryMs = 1; offset < data.byteLength && isOpen(); ) {
+      const written = writeAvailable(fd, data.subarray(offset));
+      offset += written;
+      retryMs = written > 0 ? 1 : Math.min(2 * retryMs, longestRetryMs);
+      if (written === 0) await sleep(clock, retryMs);
+    }
+  }
   return {
-    write(data: Uint8Array, done: () => void) {
-      terminal.write(data);
-      done();
-    },
-    end: () => terminal.write(endOfInput),
+    write: (data, done) => type(data).then(() => done(), done),
+    end: () => void type(endOfInput).catch(() => {}), // the program no longer reads its terminal
     on() {},
   };
 }

@@ -9,12 +9,15 @@ export interface TestExecutor {
   /** Its log so far. */
   readonly log: () => string;
   /** Sends a signal and waits for the end. */
-  end(signal: "SIGTERM" | "SIGKILL"): Promise<{ readonly code: number | null; readonly signal: string | null }>;
+  end(
+    signal: "SIGTERM" | "SIGKILL" | "SIGSTOP",
+  ): Promise<{ readonly code: number | null; readonly signal: string | null }>;
 }
 
 interface TestOptions {
   readonly command?: readonly string[];
   readonly retainedBytes?: number;
+  readonly watchdogMs?: number;
   /** A program that starts it, and is what gets the signals. */
   readonly below?: readonly string[];
 }

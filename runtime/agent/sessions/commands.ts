@@ -97,9 +97,11 @@ export class Commands {
 
   /** @returns how many bytes of input the command has received */
   input(operation: Operation, input: CommandInput): Promise<number> {
-    // Input may arrive while the command is still queued.
-    const isQueued = (error: unknown) => error instanceof ExecutionNotFoundError && operation.state !== "Done";
-    return this.#retry(() => this.#deps.executor.input({ ...this.#id(operation), ...input }), isQueued);
+    // The command may still be queued, and a running command may leave its input unread for any length of time.
+    const isWaiting = (error: unknown) =>
+      operation.state !== "Done" &&
+      (error instanceof ExecutionNotFoundError || error instanceof ExecutorUnavailableError);
+    return this.#retry(() => this.#deps.executor.input({ ...this.#id(operation), ...input }), isWaiting);
   }
 
   /** Lets the executor discard the output that the client has received. */
@@ -174,16 +176,19 @@ export class Commands {
     return { runUid, attempt, operation: `${id}.${digest}` };
   }
 
-  /** Repeats a call while the executor is unavailable. Every call to the executor is idempotent. */
-  async #retry<T>(call: () => Promise<T>, isAlsoRetryable = (_error: unknown) => false): Promise<T> {
+  /**
+   * Repeats a call while the executor is unavailable. Every call to the executor is idempotent.
+   * @param isWaiting selects errors that are retried without a deadline
+   */
+  async #retry<T>(call: () => Promise<T>, isWaiting = (_error: unknown) => false): Promise<T> {
     const { clock } = this.#deps;
     const deadline = clock.monotonic() + executorTimeoutMs;
     for (;;) {
       try {
         return await call();
       } catch (error) {
-        const isRetryable = error instanceof ExecutorUnavailableError || isAlsoRetryable(error);
-        if (!isRetryable || this.#closed.aborted || clock.monotonic() > deadline) throw error;
+        const isRetryable = error instanceof ExecutorUnavailableError && clock.monotonic() <= deadline;
+        if (this.#closed.aborted || !(isRetryable || isWaiting(error))) throw error;
         await sleep(clock, retryMs, this.#closed);
       }
     }

@@ -1,7 +1,7 @@
 /** Adapter: the best that this container allows against a Run that takes all of its memory. */
 import { readlinkSync, rmSync, symlinkSync } from "node:fs";
-import type { Clock, Logger } from "#kube/ports.ts";
-import { systemProcesses } from "#runtime/executor/proc-scan.ts";
+import type { Logger } from "#kube/ports.ts";
+import type { KillWorld } from "#runtime/executor/kill.ts";
 import type { ExecutorHealth } from "#runtime/executor-client.ts";
 import { oomGroup, sizeOf, usageOf } from "./cgroup.ts";
 import { guardedMemory } from "./guard.ts";
@@ -15,7 +15,7 @@ import type { Memory } from "./port.ts";
  */
 export function systemMemory(
   notePath: string,
-  clock: Clock,
+  { clock, processes }: KillWorld,
   log: Logger,
 ): { readonly memory: Memory } & Pick<ExecutorHealth, "oomGroup" | "largestBefore"> {
   // The child of another process than the first one has no container to itself: a local cluster inside of a Pod.
@@ -34,7 +34,7 @@ export function systemMemory(
   };
   const largestBefore = noteAt(notePath);
   note("");
-  const memory = guardedMemory({ clock, processes: systemProcesses, usage: () => usageOf(cgroup), sizeOf, note });
+  const memory = guardedMemory({ clock, processes, usage: () => usageOf(cgroup), sizeOf, note });
   return { memory, oomGroup: true, largestBefore };
 }
 

@@ -150,6 +150,12 @@ export interface HealthResponse {
   readonly backgroundOwners: readonly string[];
   readonly oomGroup: boolean;
   readonly largestBefore: string;
+  readonly openAttempts: readonly Attempt[];
+}
+
+export interface Attempt {
+  readonly runUid: string;
+  readonly attempt: number;
 }
 
 export interface FunctionRef {
@@ -231,6 +237,7 @@ export interface Messages {
   readonly ForgetResponse: ForgetResponse;
   readonly HealthRequest: HealthRequest;
   readonly HealthResponse: HealthResponse;
+  readonly Attempt: Attempt;
   readonly FunctionRef: FunctionRef;
   readonly RegisterFunctionRequest: RegisterFunctionRequest;
   readonly FunctionRegistration: FunctionRegistration;

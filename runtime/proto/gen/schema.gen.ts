@@ -112,6 +112,11 @@ export const schema: Schema = {
       {"number":6,"name":"backgroundOwners","type":"string","repeated":true},
       {"number":7,"name":"oomGroup","type":"bool"},
       {"number":8,"name":"largestBefore","type":"string"},
+      {"number":9,"name":"openAttempts","type":"message","of":"Attempt","repeated":true},
+    ],
+    Attempt: [
+      {"number":1,"name":"runUid","type":"string"},
+      {"number":2,"name":"attempt","type":"int32"},
     ],
     FunctionRef: [
       {"number":1,"name":"runUid","type":"string"},

@@ -1,0 +1,16 @@
+import { resolve } from "node:path";
+import type { Clock } from "#kube/ports.ts";
+import { systemClock } from "#kube/system-clock.ts";
+import { killAll } from "#runtime/executor/kill.ts";
+import { systemProcesses } from "#runtime/executor/proc-scan.ts";
+import { ProcessTags } from "#runtime/executor/tags.ts";
+
+/**
+ * Kills all processes that the executor on this socket started, and resolves with their number when they are gone. In a Pod, the
+ * end of the container does this. A local node has no containers, so it calls this function after an executor has ended.
+ */
+export function killExecutorProcesses(socketPath: string, clock: Clock = systemClock): Promise<number> {
+  const executor = resolve(socketPath);
+  const processes = new ProcessTags(executor).identify(systemProcesses);
+  return killAll({ owns: (marks) => marks.executor === executor }, { due: 0 }, { clock, processes });
+}
