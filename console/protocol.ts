@@ -67,7 +67,39 @@ export interface SessionInfo {
   readonly namespace: string;
   /** Whether the console runs on the machine of whoever looks, with their own kubeconfig. */
   readonly own: boolean;
+  /** When the page should post to {@link refreshPath}, in milliseconds from now. Absent without a refresh token. */
+  readonly refreshInMs?: number;
 }
+
+/** A POST to this path replaces the token of a login. It returns {@link OverflowCookies}. */
+export const refreshPath = "/tokens/refresh";
+
+/** The reason of a 401 for a request that had no effect and can be repeated after a refresh. */
+export const tokenExpiredReason = "TokenExpired";
+
+/** The server closes a WebSocket with this code when the login or its token expires. */
+export const loginExpiredCode = 4401;
+
+/** An encrypted part of a login that is too large for response headers, so the page has to store it. */
+export interface OverflowCookie {
+  readonly name: string;
+  /** Empty to delete what a longer token left behind. */
+  readonly value: string;
+  readonly path: string;
+  readonly maxAgeMs: number;
+}
+
+export interface OverflowCookies {
+  readonly cookies: readonly OverflowCookie[];
+}
+
+/** What single sign-on passes to the page, as URL-encoded JSON in the `meta` element named {@link loginHandoverName}. */
+export interface LoginHandover extends OverflowCookies {
+  /** The page that the user asked for. */
+  readonly to: string;
+}
+
+export const loginHandoverName = "krt-login";
 
 /** Answer of `GET /api/logins`, which everybody may ask: how people get in, besides a token. */
 export interface Logins {

@@ -5,8 +5,8 @@ import { ActionError, type ActionRequest, actionErrorStatus, performAction } fro
 import type { Clock, Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { Refusal, Rights } from "../protocol.ts";
+import type { CallerOf } from "./authentication.ts";
 import { mayCaller } from "./rights.ts";
-import type { CallerOf } from "./server.ts";
 
 interface Ports {
   readonly clock: Clock;

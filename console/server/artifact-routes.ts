@@ -4,11 +4,14 @@ import { runs, workflowRuns } from "#api/resources.ts";
 import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#client/artifacts/artifact-refs.ts";
 import { ArtifactNotReadableError, createArtifacts } from "#client/artifacts/artifacts.ts";
 import type { DownloadFiles, PartialFile } from "#client/artifacts/download.ts";
-import type { Clock, Random } from "#kube/ports.ts";
+import type { Cancel, Clock, Random } from "#kube/ports.ts";
 import { drained } from "#kube/process/drained.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import type { CallerOf } from "./server.ts";
+import { type Caller, type CallerOf, whenAccessEnds } from "./authentication.ts";
+import { notLoggedIn } from "./login.ts";
+import { mayCaller, reviewPeriodically, type Wish } from "./rights.ts";
+import type { UserLimits } from "./user-limits.ts";
 
 interface ArtifactPath {
   readonly resource: string;
@@ -21,23 +24,30 @@ interface ArtifactPath {
 export function addArtifactRoutes(
   app: FastifyInstance,
   callerOf: CallerOf,
-  ports: { readonly clock: Clock; readonly random: Random },
+  { clock, random, limits }: { readonly clock: Clock; readonly random: Random; readonly limits: UserLimits },
 ): void {
   app.get<{ Params: ArtifactPath }>("/api/artifacts/:resource/:namespace/:name/*", async (request, reply) => {
-    const { client } = await callerOf(request);
+    const caller = await callerOf(request);
+    limits.hold("stream", caller, reply.raw);
+    const { client } = caller;
     const entry = await entryOf(client, request.params);
+    const permissions = await permissionsInUse(client, request.params);
     const body = new PassThrough();
     // Whoever waits for it is told by the answer; afterwards the connection just ends.
     body.on("error", () => {});
-    const leaving = new AbortController();
-    body.once("close", () => leaving.abort());
     const first = Promise.withResolvers<void>();
-    const files = oneStream(body, first.resolve);
-    const artifacts = createArtifacts({ client, files, ...ports });
-    artifacts.download(entry, entry.name, { signal: leaving.signal }).then(first.resolve, (error: Error) => {
+    const fail = (error: Error) => {
       first.reject(error instanceof ArtifactNotReadableError ? notFound(error.message) : error);
       body.destroy(error);
+    };
+    const leaving = new AbortController();
+    const cancelChecks = whileAuthorized(caller, permissions, clock, fail);
+    body.once("close", () => {
+      cancelChecks();
+      leaving.abort();
     });
+    const artifacts = createArtifacts({ client, files: oneStream(body, first.resolve), clock, random });
+    artifacts.download(entry, entry.name, { signal: leaving.signal }).then(first.resolve, fail);
     await first.promise;
     const { name, type, sizeBytes } = entry.ref;
     const fileName = type === "Directory" && !/\.(tgz|tar\.gz)$/.test(name) ? `${name}.tar.gz` : name;
@@ -45,11 +55,30 @@ export function addArtifactRoutes(
       reply
         .header("content-length", sizeBytes)
         .header("content-disposition", `attachment; filename*=UTF-8''${encodeURIComponent(fileName)}`)
+        // Otherwise nginx would read ahead, and go on sending after the download was ended.
+        .header("x-accel-buffering", "no")
         // Whatever it is, it is no page of ours.
         .type("application/octet-stream")
         .send(body)
     );
   });
+}
+
+/** Which verb port forwarding needs depends on the version of Kubernetes, so the download keeps requiring those that the user has now. */
+async function permissionsInUse(client: Client, { resource, namespace, name }: ArtifactPath): Promise<Wish[]> {
+  const portForward = { group: "", resource: "pods", subresource: "portforward", namespace };
+  const candidates = ["get", "create"].map((verb) => ({ ...portForward, verb }));
+  const allowed = await Promise.all(candidates.map((wish) => mayCaller(client, wish)));
+  return [{ verb: "get", group: runs.group, resource, namespace, name }, ...candidates.filter((_, at) => allowed[at])];
+}
+
+function whileAuthorized(caller: Caller, wishes: readonly Wish[], clock: Clock, end: (error: Error) => void): Cancel {
+  const cancelReview = reviewPeriodically({ client: caller.client, clock }, wishes, end);
+  const cancelExpiry = whenAccessEnds(caller, caller.login.expiresAt, clock, () => end(notLoggedIn()));
+  return () => {
+    cancelReview();
+    cancelExpiry();
+  };
 }
 
 async function entryOf(client: Client, { resource, namespace, name, "*": path }: ArtifactPath): Promise<ArtifactEntry> {

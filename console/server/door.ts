@@ -3,11 +3,14 @@ import { userOf } from "#client/cluster/user.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { sessionMs } from "./sealed-cookie.ts";
+import { notLoggedIn, sessionMs, tokenExpiry } from "./login.ts";
+import { reviewMs } from "./rights.ts";
 
-/** Somebody who looks, with their own rights. */
-export interface Caller {
+/** Access to the cluster with the permissions of one user. */
+export interface ClusterAccess {
   readonly client: Client;
+  /** Aborted just before the client is closed. Whatever still uses the client must stop. */
+  readonly closed: AbortSignal;
 }
 
 /** Who gets in, and as whom. */
@@ -16,17 +19,15 @@ export interface Door {
   readonly own: boolean;
   /**
    * Lets somebody in.
-   * @returns the secret by which they are known from now on
+   * @returns their user name, if the cluster reports it
    * @throws StatusError when the token is none
    */
-  enter(token: string): Promise<string>;
+  enter(token: string): Promise<string | undefined>;
   /** Whose secret it is. @throws StatusError when it is nobody's any more */
-  callerOf(secret: string): Caller;
+  callerOf(secret: string): ClusterAccess;
   /** Ends the connections that it has opened. */
   close(): void;
 }
-
-export const notLoggedIn = () => new StatusError(failure(401, "Unauthorized", "you are not logged in"));
 
 /**
  * The door of a console that somebody runs for themselves: whoever has the key, which is part of the link that `krt console`
@@ -34,16 +35,17 @@ export const notLoggedIn = () => new StatusError(failure(401, "Unauthorized", "y
  */
 export function ownDoor(client: Client, key: string): Door {
   const isKey = (text: string) => timingSafeEqual(digest(text), digest(key));
+  const closed = new AbortController().signal;
   return {
     own: true,
     async enter(token) {
-      if (isKey(token)) return key;
+      if (isKey(token)) return undefined;
       const message = "this link is of a console that has ended; open the link that `krt console` printed last";
       throw new StatusError(failure(401, "Unauthorized", message));
     },
     callerOf(secret) {
       if (!isKey(secret)) throw notLoggedIn();
-      return { client };
+      return { client, closed };
     },
     close() {},
   };
@@ -60,25 +62,30 @@ export interface TokenDoorOptions {
  * secret, so nothing about anybody is kept but connections.
  */
 export function tokenDoor({ connect, clock }: TokenDoorOptions): Door {
-  const clients = new Map<string, { readonly client: Client; cancel: Cancel }>();
-  /** Connections of a login go when it does: the cookie lives no longer either. */
-  const clientOf = (token: string): Client => {
+  const clients = new Map<string, ClusterAccess & { readonly close: Cancel }>();
+  const accessOf = (token: string): ClusterAccess => {
     const known = clients.get(token);
-    if (known !== undefined) return known.client;
+    if (known !== undefined) return known;
     const client = connect(token);
-    const cancel = clock.after(sessionMs, () => {
+    const closing = new AbortController();
+    const close = () => {
+      cancel();
       clients.delete(token);
+      closing.abort();
       void client.transport.close();
-    });
-    clients.set(token, { client, cancel });
-    return client;
+    };
+    // A download may outlast its token until its next review.
+    const cancel = clock.after(Math.min(sessionMs, tokenExpiry(token) + reviewMs - clock.now()), close);
+    const access = { client, closed: closing.signal, close };
+    clients.set(token, access);
+    return access;
   };
   return {
     own: false,
     async enter(token) {
       const client = connect(token);
       try {
-        await userOf(client);
+        return await userOf(client);
       } catch (error) {
         if (!(error instanceof StatusError) || error.code !== 401) throw error;
         const message = "the cluster does not know this token; it may have expired: make a new one";
@@ -86,15 +93,10 @@ export function tokenDoor({ connect, clock }: TokenDoorOptions): Door {
       } finally {
         await client.transport.close();
       }
-      return token;
     },
-    callerOf: (token) => ({ client: clientOf(token) }),
+    callerOf: accessOf,
     close() {
-      for (const { client, cancel } of clients.values()) {
-        cancel();
-        void client.transport.close();
-      }
-      clients.clear();
+      for (const { close } of [...clients.values()]) close();
     },
   };
 }

@@ -7,6 +7,13 @@ test("without an issuer there is no single sign-on", () => {
   expect(parseFlags(needed)).toMatchObject({ port: 8443, probePort: 8080, sessionKeyFile: "s", oidc: undefined });
 });
 
+test("authorization parameters cannot replace those of the console", () => {
+  const parse = (params: string) =>
+    parseFlags([...needed, "--oidc-issuer-url=https://id.test", "--oidc-client-id=c", `--oidc-auth-params=${params}`]);
+  expect(parse("prompt=login+consent&hd=a.test").oidc?.authParams).toEqual({ prompt: "login consent", hd: "a.test" });
+  expect(() => parse("scope=openid")).toThrow("--oidc-auth-params sets scope, which the console controls");
+});
+
 test("an issuer is https and has a client", () => {
   const issuer = "--oidc-issuer-url=https://id.test/dex";
   expect(parseFlags([...needed, issuer, "--oidc-client-id=console"]).oidc).toEqual({

@@ -24,6 +24,8 @@ export interface OidcFlags {
   /** Absent for a public client. */
   readonly clientSecretFile: string | undefined;
   readonly scopes: readonly string[];
+  /** Additional parameters of the authorization request. */
+  readonly authParams: Readonly<Record<string, string>> | undefined;
   /** PEM of the authority of the issuer; default those of Node. */
   readonly caFile: string | undefined;
 }
@@ -33,6 +35,7 @@ const oidcFlagNames = [
   "oidc-client-id",
   "oidc-client-secret-file",
   "oidc-scopes",
+  "oidc-auth-params",
   "oidc-ca-file",
 ] as const;
 
@@ -61,6 +64,18 @@ function oidcFlags(values: Partial<Record<(typeof oidcFlagNames)[number], string
     clientId: neededFlag(component, "oidc-client-id", values["oidc-client-id"]),
     clientSecretFile: values["oidc-client-secret-file"],
     scopes: (values["oidc-scopes"] ?? "openid,profile,email").split(","),
+    authParams: authParams(values["oidc-auth-params"]),
     caFile: values["oidc-ca-file"],
   };
+}
+
+const reservedParams = /^(client_id|redirect_uri|response_(type|mode)|scope|state|nonce|code_challenge(_method)?)$/;
+
+/** @param query a query string, such as `prompt=consent&access_type=offline` */
+function authParams(query: string | undefined): OidcFlags["authParams"] {
+  if (query === undefined) return undefined;
+  const params = Object.fromEntries(new URLSearchParams(query));
+  const reserved = Object.keys(params).find((name) => reservedParams.test(name));
+  if (reserved === undefined) return params;
+  throw new UsageError(component, `--oidc-auth-params sets ${reserved}, which the console controls; remove it`);
 }

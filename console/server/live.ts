@@ -1,16 +1,20 @@
-import { type LogItem, startCursor } from "#api/log-api.ts";
+import { type LogItem, logsGroup, startCursor } from "#api/log-api.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import { createLogs } from "#client/logs/logs.ts";
 import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
-import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { type Ask, type LogTopic, type Selection, type Told, watchable } from "../protocol.ts";
+import { type Ask, type LogTopic, loginExpiredCode, type Selection, type Told, watchable } from "../protocol.ts";
+import { type Caller, whenAccessEnds } from "./authentication.ts";
+import { tokenExpiry } from "./login.ts";
+import { reviewPeriodically } from "./rights.ts";
 import type { SharedWatches } from "./shared-watches.ts";
 
 /** One page that is open in a browser. */
 export interface Page {
   /** Resolves when there is room for more. */
   send(text: string): Promise<void>;
+  /** Closes the WebSocket, and ends the conversation without waiting for the page. */
+  close(code: number, reason: string): void;
 }
 
 /** What one page may follow at a time. */
@@ -23,7 +27,7 @@ const maxBatch = 1000;
 const gatherMs = 30;
 
 export interface LiveDeps {
-  readonly client: Client;
+  readonly caller: Caller;
   readonly watches: SharedWatches;
   readonly clock: Clock;
   readonly random: Random;
@@ -35,10 +39,16 @@ export class Live {
   readonly #page: Page;
   readonly #deps: LiveDeps;
   readonly #topics = new Map<number, AbortController>();
+  readonly #cancelExpiry: Cancel;
 
   constructor(page: Page, deps: LiveDeps) {
     this.#page = page;
     this.#deps = deps;
+    const { caller, clock } = deps;
+    const deadline = Math.min(caller.login.expiresAt, tokenExpiry(caller.login.secret));
+    this.#cancelExpiry = whenAccessEnds(caller, deadline, clock, () =>
+      page.close(loginExpiredCode, "the login has expired"),
+    );
   }
 
   /** Takes a message. @throws RangeError when it is none of ours */
@@ -59,13 +69,12 @@ export class Live {
     this.#topics.set(id, over);
     const work = "watch" in ask ? this.#watch(id, ask.watch, over.signal) : this.#log(id, ask.log, over.signal);
     work.catch((error: unknown) => {
-      if (over.signal.aborted) return;
-      this.#topics.delete(id);
-      this.#tell({ id, error: statusOf(error) });
+      if (!over.signal.aborted) this.#fail(id, statusOf(error));
     });
   }
 
   close(): void {
+    this.#cancelExpiry();
     for (const id of [...this.#topics.keys()]) this.#end(id);
   }
 
@@ -74,18 +83,29 @@ export class Live {
     this.#topics.delete(id);
   }
 
+  #fail(id: number, error: ApiStatus): void {
+    this.#end(id);
+    this.#tell({ id, error });
+  }
+
   async #watch(id: number, selection: Selection, signal: AbortSignal): Promise<void> {
-    const { client, watches } = this.#deps;
-    const leave: Cancel = await watches.join(client, selection, (changes) => {
-      if (!signal.aborted) this.#tell({ id, ...changes });
+    const { caller, watches } = this.#deps;
+    const leave: Cancel = await watches.join(caller.client, selection, (changes) => {
+      if (signal.aborted) return;
+      if (changes.error === undefined) this.#tell({ id, ...changes });
+      else this.#fail(id, changes.error);
     });
     if (signal.aborted) leave();
     else signal.addEventListener("abort", leave, { once: true });
   }
 
   async #log(id: number, topic: LogTopic, signal: AbortSignal): Promise<void> {
-    const { client, clock, random } = this.#deps;
+    const { caller, clock, random } = this.#deps;
+    const { client } = caller;
     const { namespace, name, attempt, cursor = startCursor } = topic;
+    const permission = { verb: "get", group: logsGroup, resource: "runs", subresource: "log", namespace, name };
+    const cancelReview = reviewPeriodically({ client, clock }, [permission], ({ status }) => this.#fail(id, status));
+    signal.addEventListener("abort", cancelReview, { once: true });
     const logs = createLogs({ transport: client.transport, clock, random });
     const stream = await logs.getLogs(namespace, name, { follow: true, attempt, cursor }).stream(signal);
     let batch: LogItem[] = [];
@@ -108,7 +128,7 @@ export class Live {
       await flush();
     }
     if (signal.aborted) return;
-    this.#topics.delete(id);
+    this.#end(id);
     this.#tell({ id, end: true });
   }
 

@@ -82,13 +82,15 @@ export async function main(args: readonly string[]): Promise<void> {
   process.exit(0);
 }
 
-async function singleSignOn({ issuer, clientId, clientSecretFile, caFile, scopes }: OidcFlags): Promise<SingleSignOn> {
+async function singleSignOn(flags: OidcFlags): Promise<SingleSignOn> {
+  const { issuer, clientId, clientSecretFile, caFile, scopes, authParams } = flags;
   const read = async (file: string | undefined) => file && (await readText(file));
   const [clientSecret, ca] = await Promise.all([read(clientSecretFile), read(caFile)]);
   return new SingleSignOn({
     issuer,
     clientId,
     scopes,
+    ...(authParams !== undefined && { authParams }),
     fetch: trustingFetch(ca),
     ...(clientSecret !== undefined && { clientSecret: clientSecret.trim() }),
   });

@@ -5,9 +5,9 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { lifecycles } from "#machines/index.ts";
 import { type ChartModel, describe } from "#machines/lib/describe.ts";
 import { type Watchable, watchable } from "../protocol.ts";
+import type { CallerOf } from "./authentication.ts";
 import { plannedJobs } from "./planned-jobs.ts";
 import { resourceOf } from "./resources.ts";
-import type { CallerOf } from "./server.ts";
 
 interface ObjectPath {
   readonly resource: string;
@@ -37,7 +37,7 @@ export function addObjectRoutes(app: FastifyInstance, callerOf: CallerOf): void 
   });
 
   let charts: Record<string, ChartModel> | undefined;
-  app.get("/api/charts", async () => {
+  app.get("/api/charts", { config: { anonymous: true } }, async () => {
     charts ??= Object.fromEntries(lifecycles.map(({ name, machine }) => [name, describe(machine)]));
     return charts;
   });

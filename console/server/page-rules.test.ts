@@ -13,6 +13,7 @@ test("a console without TLS answers to names of this machine only", () => {
 
 test("only its own pages are listened to", () => {
   requireSameOrigin({ host, origin: `http://${host}` });
+  requireSameOrigin({ host: "console.test:443", origin: "https://console.test" });
   requireSameOrigin({ host, "sec-fetch-site": "same-origin" });
   for (const headers of [{}, { origin: "http://localhost:1" }, { origin: "null" }, { "sec-fetch-site": "same-site" }]) {
     expect(() => requireSameOrigin({ host, ...headers })).toThrow("the request comes from another site");

@@ -48,7 +48,9 @@ export function requireLocalHost({ host = "" }: RequestHeaders): void {
 /** @throws StatusError 403 when a page of another site has sent it, or may have */
 export function requireSameOrigin(headers: RequestHeaders): void {
   const { origin, host } = headers;
-  if (origin !== undefined && URL.canParse(origin) && new URL(origin).host === host) return;
+  // A proxy may add the default port to the host, and browsers omit it from the origin.
+  const from = URL.parse(origin ?? "");
+  if (from?.host && from.host === URL.parse(`${from.protocol}//${host}`)?.host) return;
   if (headers["sec-fetch-site"] === "same-origin") return;
   throw refuse(403, "the request comes from another site");
 }

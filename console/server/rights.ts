@@ -1,4 +1,5 @@
 import type { KubeObject, ObjectMeta } from "#api/meta.ts";
+import type { Cancel, Clock } from "#kube/ports.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 
@@ -34,11 +35,53 @@ export async function mayCaller(client: Client, wish: Wish): Promise<boolean> {
 
 /** @throws StatusError 403, in the words of the API server, when the caller may not do all of it */
 export async function requireRights(client: Client, wishes: readonly Wish[]): Promise<void> {
+  const denied = await firstDenied(client, wishes);
+  if (denied !== undefined) throw new StatusError(failure(403, "Forbidden", `you may not ${describe(denied)}`));
+}
+
+/** How often the permissions for a stream are checked again, in milliseconds: about as often as the API server ends a watch. */
+export const reviewMs = 300_000;
+
+/**
+ * Checks permissions periodically, because Kubernetes authorizes a stream only when it starts. A check that cannot be completed
+ * also ends the stream (with 503), so that an overloaded API server does not extend anyone's access.
+ *
+ * @param end called at most once, with the reason
+ */
+export function reviewPeriodically(
+  { client, clock }: { readonly client: Client; readonly clock: Clock },
+  wishes: readonly Wish[],
+  end: (error: StatusError) => void,
+): Cancel {
+  let isCancelled = false;
+  const review = async () => {
+    const error = await firstDenied(client, wishes).then((denied) => denied && revoked(denied), reviewFailed);
+    if (isCancelled) return;
+    if (error === undefined) cancelTimer = clock.after(reviewMs, review);
+    else end(error);
+  };
+  let cancelTimer = clock.after(reviewMs, review);
+  return () => {
+    isCancelled = true;
+    cancelTimer();
+  };
+}
+
+async function firstDenied(client: Client, wishes: readonly Wish[]): Promise<Wish | undefined> {
   const answers = await Promise.all(wishes.map((wish) => mayCaller(client, wish)));
-  const denied = wishes[answers.indexOf(false)];
-  if (denied === undefined) return;
-  const { verb, resource, group, namespace } = denied;
-  const what = group === "" ? resource : `${resource}.${group}`;
-  const where = namespace === undefined ? "in all namespaces" : `in namespace ${namespace}`;
-  throw new StatusError(failure(403, "Forbidden", `you may not ${verb} ${what} ${where}`));
+  return wishes[answers.indexOf(false)];
+}
+
+const revoked = (wish: Wish): StatusError =>
+  new StatusError(failure(403, "Forbidden", `your permission to ${describe(wish)} was revoked`));
+
+function reviewFailed(cause: unknown): StatusError {
+  if (cause instanceof StatusError && (cause.code === 401 || cause.code === 403)) return cause;
+  const message = `could not check your permissions: ${cause instanceof Error ? cause.message : cause}`;
+  return new StatusError(failure(503, "ServiceUnavailable", message), undefined, { cause });
+}
+
+function describe({ verb, resource, subresource, group, namespace }: Wish): string {
+  const what = `${resource}${group && `.${group}`}${subresource === undefined ? "" : `/${subresource}`}`;
+  return `${verb} ${what} ${namespace === undefined ? "in all namespaces" : `in namespace ${namespace}`}`;
 }

@@ -1,25 +1,33 @@
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
-import { BodyRoom, takeRoom } from "#kube/process/body-room.ts";
 import type { KeyPair } from "#kube/process/http-server.ts";
 import { contextOf, useKeyPair } from "#kube/process/server-life.ts";
-import { keepAliveMs, limitConnections, patience } from "#kube/process/server-limits.ts";
+import { evictUnprotected, keepAliveMs, limitConnections, patience } from "#kube/process/server-limits.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { Refusal } from "../protocol.ts";
 import { addActionRoutes } from "./action-routes.ts";
 import { addArtifactRoutes } from "./artifact-routes.ts";
 import type { Assets } from "./assets.ts";
-import { type Caller, type Door, notLoggedIn } from "./door.ts";
+import { authenticator } from "./authentication.ts";
+import type { Door } from "./door.ts";
 import { Live, statusOf } from "./live.ts";
+import { LoginCookies } from "./login-cookies.ts";
 import { addObjectRoutes } from "./object-routes.ts";
 import { requireIntent, requireLocalHost, requireSameOrigin, securityHeaders } from "./page-rules.ts";
-import { type CookieOptions, SealedCookie } from "./sealed-cookie.ts";
 import { addSessionRoutes, type Introduction } from "./session-routes.ts";
 import { SharedWatches } from "./shared-watches.ts";
 import type { SingleSignOn } from "./single-sign-on.ts";
 import { addSingleSignOnRoutes } from "./single-sign-on-routes.ts";
 import { serveSockets } from "./sockets.ts";
 import { addStartRoutes } from "./start-routes.ts";
+import { UserLimits } from "./user-limits.ts";
+
+declare module "fastify" {
+  interface FastifyContextConfig {
+    /** The route needs no login. If it reads a body, it must set a small `bodyLimit`, because it takes no slot. */
+    readonly anonymous?: boolean;
+  }
+}
 
 export interface ConsoleOptions extends Introduction {
   /** 0 takes a free one. */
@@ -47,14 +55,8 @@ export interface Console {
   close(): Promise<void>;
 }
 
-/** Finds out who has sent a request. @throws StatusError when nobody is logged in */
-export type CallerOf = (request: Pick<FastifyRequest, "headers">) => Promise<Caller>;
-
-/** As much as a person types: inputs of a Workflow, a token. */
+/** As much as a person types: the inputs of a Workflow. */
 const maxBodyBytes = 256 * 1024;
-
-/** For the bodies of all requests under way, in bytes: anybody can send some before it is known who it is. */
-const bodyRoomBytes = 64 * 1024 * 1024;
 
 /** Each page has one that stays, and a few for its files. */
 const maxConnections = 2000;
@@ -75,54 +77,49 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
     https: tls === undefined ? null : { ...patience, ...contextOf(tls) },
   }) as unknown as FastifyInstance;
   limitConnections(app.server, maxConnections, logger);
-  const cookieFor = (purpose: CookieOptions["purpose"]) => {
-    let cookie: SealedCookie | undefined;
-    // The port is known when somebody asks.
-    return () => {
-      cookie ??= new SealedCookie({ ...options, purpose, secure, port: portOf(app, options.port) });
-      return cookie;
-    };
-  };
-  const cookies = cookieFor("session");
-  const callerOf: CallerOf = async ({ headers }) => {
-    const secret = await cookies().secretIn(headers.cookie);
-    if (secret === undefined) throw notLoggedIn();
-    return door.callerOf(secret);
-  };
+  const protect = evictUnprotected(app.server);
+  const cookies = new LoginCookies({ key: options.key, clock, secure, port: () => portOf(app, options.port) });
+  const callerOf = authenticator(cookies, door, clock);
+  const limits = new UserLimits(door.own);
 
-  const room = new BodyRoom(bodyRoomBytes);
+  // This runs before any of the body is read.
   app.addHook("onRequest", async (request, reply) => {
     reply.headers(securityHeaders);
-    if (!takeRoom(room, request.raw, reply.raw, maxBodyBytes)) {
-      reply.header("retry-after", 1);
-      throw new StatusError(failure(429, "TooManyRequests", "too many requests at a time; try again in a moment"));
-    }
     if (!secure) requireLocalHost(request.headers);
-    if (request.method !== "GET") requireIntent(request.headers);
-    if (request.url.startsWith("/api/")) reply.header("cache-control", "no-store");
+    const isApi = request.url.startsWith("/api/");
+    const isWrite = request.method !== "GET";
+    if (isApi) reply.header("cache-control", "no-store");
+    if (isWrite) requireIntent(request.headers);
+    if (request.routeOptions.config.anonymous || !(isApi || isWrite)) return;
+    const caller = await callerOf(request);
+    if (isWrite) limits.hold("write", caller, reply.raw);
+    protect(reply.raw);
   });
   app.setErrorHandler((error: unknown, request, reply) => {
     const refusal = refusalOf(error);
     if (refusal.code >= 500) logger.error("a request failed", { path: request.url, error });
+    if (refusal.code === 429) reply.header("retry-after", 1);
     return reply.code(refusal.code).send(refusal);
   });
   app.setNotFoundHandler((request, reply) => servePage(request, reply, assets));
   addSessionRoutes(app, { ...options, cookies, callerOf });
-  addSingleSignOnRoutes(app, { ...options, session: cookies, begun: cookieFor("login") });
+  addSingleSignOnRoutes(app, { ...options, cookies });
   addObjectRoutes(app, callerOf);
   addActionRoutes(app, callerOf, options);
   addStartRoutes(app, callerOf);
-  addArtifactRoutes(app, callerOf, options);
+  addArtifactRoutes(app, callerOf, { ...options, limits });
 
   const watches = new SharedWatches(options);
   await app.listen({ port: options.port, host: options.host });
   const sockets = serveSockets(app.server, {
     path: "/api/live",
+    protect,
     async open(request) {
       if (!secure) requireLocalHost(request.headers);
       requireSameOrigin(request.headers);
-      const { client } = await callerOf(request);
-      return (page) => new Live(page, { client, watches, clock, random: options.random, logger });
+      const caller = await callerOf(request);
+      limits.hold("stream", caller, request.socket);
+      return (page) => new Live(page, { caller, watches, clock, random: options.random, logger });
     },
   });
   return {

@@ -1,10 +1,12 @@
 import type { FastifyInstance } from "fastify";
 import { userOf } from "#client/cluster/user.ts";
+import type { Clock, Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import type { SessionInfo } from "../protocol.ts";
+import type { OverflowCookies, SessionInfo } from "../protocol.ts";
+import { type CallerOf, tokenExpired } from "./authentication.ts";
 import type { Door } from "./door.ts";
-import { type SealedCookie, SessionTooLongError } from "./sealed-cookie.ts";
-import type { CallerOf } from "./server.ts";
+import { sessionMs } from "./login.ts";
+import type { LoginCookies } from "./login-cookies.ts";
 
 /** What the page tells about where it is. */
 export interface Introduction {
@@ -14,39 +16,48 @@ export interface Introduction {
 
 interface Deps extends Introduction {
   readonly door: Door;
-  readonly cookies: () => SealedCookie;
+  readonly cookies: LoginCookies;
   readonly callerOf: CallerOf;
+  readonly clock: Clock;
+  readonly random: Random;
 }
+
+/** The token is in the body, so anyone can send this much. It is bounded by the limit on connections. */
+const maxLoginBytes = 48 * 1024;
 
 /** Logging in and out, and who is logged in. */
 export function addSessionRoutes(app: FastifyInstance, deps: Deps): void {
-  const { door, cookies, callerOf, server, namespace } = deps;
+  const { door, cookies, callerOf, clock, random, server, namespace } = deps;
+  const anonymous = { config: { anonymous: true }, bodyLimit: maxLoginBytes };
 
   app.get("/api/session", async (request): Promise<SessionInfo> => {
-    const { client } = await callerOf(request);
-    const user = await userOf(client);
-    return { server, namespace, own: door.own, ...(user !== undefined && { user }) };
+    const { client, login } = await callerOf(request);
+    const user = await userOf(client).catch((error: unknown) => {
+      throw error instanceof StatusError && error.code === 401 ? tokenExpired(login) : error;
+    });
+    return {
+      server,
+      namespace,
+      own: door.own,
+      ...(user !== undefined && { user }),
+      ...(login.refreshAt !== undefined && { refreshInMs: Math.max(0, login.refreshAt - clock.now()) }),
+    };
   });
 
-  app.post("/api/session", async (request, reply) => {
+  app.post("/api/session", anonymous, async (request, reply) => {
     const { token } = (request.body ?? {}) as { token?: unknown };
     if (typeof token !== "string" || token.trim() === "") {
       throw new StatusError(failure(400, "BadRequest", "there is no token; paste one"));
     }
-    const secret = await door.enter(token.trim());
-    try {
-      reply.header("set-cookie", await cookies().keep(secret));
-    } catch (error) {
-      if (!(error instanceof SessionTooLongError)) throw error;
-      const advice = "log in with the token of a ServiceAccount";
-      throw new StatusError(failure(413, "RequestEntityTooLarge", `${error.message}; ${advice}`), undefined, {
-        cause: error,
-      });
-    }
-    return reply.code(204).send();
+    const secret = token.trim();
+    const user = await door.enter(secret);
+    const login = { id: random.uuid(), user, secret, expiresAt: clock.now() + sessionMs };
+    const { header, overflow } = await cookies.store(login);
+    reply.header("set-cookie", header);
+    return overflow.length === 0 ? reply.code(204).send() : ({ cookies: overflow } satisfies OverflowCookies);
   });
 
-  app.delete("/api/session", async (_request, reply) =>
-    reply.header("set-cookie", cookies().forget()).code(204).send(),
+  app.delete("/api/session", anonymous, async (_request, reply) =>
+    reply.header("set-cookie", cookies.clear()).code(204).send(),
   );
 }

@@ -24,6 +24,7 @@ beforeEach(() => {
 /** Somebody who looks: what they were told, and whether they may look. */
 class Viewer {
   allowed = true;
+  isThrottled = false;
   readonly told: Changes[] = [];
   readonly #transport = memoryTransport(api, clock);
   readonly client = createClient({
@@ -33,6 +34,7 @@ class Viewer {
         this.#check();
         return this.#transport.request<T>(request);
       }
+      if (this.isThrottled) throw new StatusError(failure(429, "TooManyRequests", "slow down"));
       return { status: { allowed: this.allowed } } as T;
     },
     stream: async <T>(request: ApiRequest) => {
@@ -112,6 +114,20 @@ test("whoever loses the right is told so and nothing else, and the others notice
   await create("secret");
   await bob.hears("secret");
   expect(ann.told).toHaveLength(before);
+  watches.close();
+});
+
+test("a viewer whose permissions cannot be checked is removed from the watch", async () => {
+  const [ann, bob] = [new Viewer(), new Viewer()];
+  await ann.join();
+  await bob.join();
+  await opened();
+  bob.isThrottled = true;
+  clock.advance(300_000);
+  await eventually("bob gets an error", () => bob.told.at(-1)?.error);
+  await create("secret");
+  await ann.hears("secret");
+  expect(bob.told.at(-1)?.error).toMatchObject({ code: 503, message: "could not check your permissions: slow down" });
   watches.close();
 });
 

@@ -3,11 +3,11 @@ import { createClient } from "#kube/client.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
-import { StatusError } from "#kube/transport.ts";
+import type { StatusError } from "#kube/transport.ts";
 import type { Selection, Told } from "../protocol.ts";
 import { type Holder, Relay } from "./relay.ts";
 import { resourceOf, rightsFor, shown } from "./resources.ts";
-import { requireRights } from "./rights.ts";
+import { requireRights, reviewPeriodically } from "./rights.ts";
 
 /** Changes within this time are told together, in milliseconds. */
 const gatherMs = 50;
@@ -17,9 +17,6 @@ const pageSize = 500;
 
 /** A watch that nobody looks at is kept so long for whoever comes back, in milliseconds. */
 const lingerMs = 10_000;
-
-/** Rights are asked for again after this time, in milliseconds: about as often as the API server ends a watch. */
-const reviewMs = 300_000;
 
 export type Changes = Omit<Told, "id">;
 
@@ -95,7 +92,6 @@ class SharedWatch {
 
   add(client: Client, tell: (changes: Changes) => void): Cancel {
     const viewer = new Viewer(tell, this.#informer, this.#deps.clock);
-    let cancelReview: Cancel = () => {};
     const holder: Holder = { transport: client.transport, refused: (error) => fail(error) };
     const leave = () => {
       cancelReview();
@@ -108,23 +104,13 @@ class SharedWatch {
       tell({ error: error.status });
       if (this.#last === holder) this.end();
     };
-    const reviewLater = () => {
-      if (!this.#viewers.has(viewer)) return;
-      cancelReview = this.#deps.clock.after(reviewMs, () => {
-        requireRights(client, rightsFor(this.#selection)).then(reviewLater, (error: unknown) => {
-          // A cluster that is away for a moment has taken nobody's rights.
-          if (error instanceof StatusError && error.code < 500 && error.code !== 429) fail(error);
-          else reviewLater();
-        });
-      });
-    };
+    const cancelReview = reviewPeriodically({ client, clock: this.#deps.clock }, rightsFor(this.#selection), fail);
     this.#viewers.add(viewer);
     this.#relay.add(holder);
     this.#parting();
     if (this.#last !== undefined) this.#relay.remove(this.#last);
     this.#last = undefined;
     viewer.begin();
-    reviewLater();
     return leave;
   }
 

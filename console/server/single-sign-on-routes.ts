@@ -1,60 +1,112 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import type { Logger } from "#kube/ports.ts";
-import type { Logins } from "../protocol.ts";
+import type { Clock, Logger, Random } from "#kube/ports.ts";
+import { StatusError } from "#kube/transport.ts";
+import { type LoginHandover, type Logins, loginHandoverName, type OverflowCookies, refreshPath } from "../protocol.ts";
+import type { Assets } from "./assets.ts";
 import type { Door } from "./door.ts";
-import type { SealedCookie } from "./sealed-cookie.ts";
-import type { Begun, SingleSignOn } from "./single-sign-on.ts";
+import { type LoginIdentity, notLoggedIn, refreshTime, sessionMs, tokenExpiry } from "./login.ts";
+import type { LoginCookies, StoredLogin } from "./login-cookies.ts";
+import type { SingleSignOn, Tokens } from "./single-sign-on.ts";
+import { TokenRefresher } from "./token-refresher.ts";
 
 interface Deps {
   readonly singleSignOn: SingleSignOn | undefined;
   readonly door: Door;
-  /** Keeps who is logged in. */
-  readonly session: () => SealedCookie;
-  /** Keeps what has begun. */
-  readonly begun: () => SealedCookie;
+  readonly cookies: LoginCookies;
+  readonly assets: Assets;
+  readonly clock: Clock;
+  readonly random: Random;
   readonly logger: Logger;
 }
 
 const callback = "/login/callback";
 
+/** A longer address to return to would not fit into a proxy's header buffer beside the cookie. */
+const maxRedirectLength = 500;
+
 /** Login at the identity provider of the cluster. */
 export function addSingleSignOnRoutes(app: FastifyInstance, deps: Deps): void {
-  const { singleSignOn, door, session, begun, logger } = deps;
-  app.get("/api/logins", async (): Promise<Logins> => ({ singleSignOn: singleSignOn !== undefined }));
+  const { singleSignOn, door, cookies, assets, clock, random, logger } = deps;
+  app.get(
+    "/api/logins",
+    { config: { anonymous: true } },
+    async (): Promise<Logins> => ({ singleSignOn: singleSignOn !== undefined }),
+  );
   if (singleSignOn === undefined) return;
+  const refresher = new TokenRefresher((refreshToken) => singleSignOn.refresh(refreshToken), clock);
 
-  app.get<{ Querystring: { to?: string } }>("/login", async (request, reply) => {
-    const { to = "/" } = request.query;
+  const store = (identity: LoginIdentity, { idToken: secret, refreshToken }: Tokens): Promise<StoredLogin> => {
+    const refreshAt = refreshToken === undefined ? undefined : refreshTime(secret, clock.now());
+    return cookies.store({ ...identity, secret, refreshAt }, refreshToken);
+  };
+
+  app.get<{ Querystring: { to?: unknown } }>("/login", async (request, reply) => {
+    const { to } = request.query;
     try {
       const next = await singleSignOn.begin(new URL(callback, originOf(request)), isOurs(to, request) ? to : "/");
-      return reply.header("set-cookie", await begun().keep(JSON.stringify(next.begun))).redirect(next.url.href);
+      return reply.header("set-cookie", await cookies.storePending(next.pending)).redirect(next.url.href);
     } catch (error) {
-      logger.error("the identity provider cannot be asked", { error });
+      logger.error("could not start a login at the identity provider", { error });
       return reply.redirect("/#login=unavailable");
     }
   });
 
   app.get(callback, async (request, reply) => {
-    const kept = await begun().secretIn(request.headers.cookie);
-    // Whatever comes of it, it cannot be used again.
-    reply.header("set-cookie", begun().forget());
-    if (kept === undefined) return reply.redirect("/#login=late");
-    const before = JSON.parse(kept) as Begun;
+    const pending = await cookies.readPending(request.headers.cookie);
+    // Whatever the result is, the pending login cannot be used again.
+    reply.header("set-cookie", cookies.clearPending()).header("cache-control", "no-store");
+    if (pending === undefined) return reply.redirect("/#login=late");
     try {
-      const token = await singleSignOn.end(new URL(request.url, originOf(request)), before);
-      reply.header("set-cookie", await session().keep(await door.enter(token)));
-      return reply.redirect(before.to);
+      const tokens = await singleSignOn.end(new URL(request.url, originOf(request)), pending);
+      const user = await door.enter(tokens.idToken);
+      const expiresAt = clock.now() + sessionMs;
+      if (tokens.refreshToken === undefined && tokenExpiry(tokens.idToken) < expiresAt) {
+        const advice = "most providers need the scope offline_access in console.oidc.scopes";
+        logger.info(`there is no refresh token, so the login ends when its ID token expires; ${advice}`, { user });
+      }
+      const { header, overflow } = await store({ id: random.uuid(), user, expiresAt }, tokens);
+      reply.header("set-cookie", header);
+      if (overflow.length === 0 && pending.to.length <= maxRedirectLength) return reply.redirect(pending.to);
+      return reply.type("text/html; charset=utf-8").send(handoverPage(assets, { cookies: overflow, to: pending.to }));
     } catch (error) {
       logger.warn("a login failed", { error });
-      return reply.redirect("/#login=refused");
+      const isTooLarge = error instanceof StatusError && error.code === 413;
+      return reply.redirect(`/#login=${isTooLarge ? "too-large" : "refused"}`);
+    }
+  });
+
+  // Only this route refreshes, and the page calls it under a lock that its tabs share. If every request could refresh, two replicas
+  // would redeem the same refresh token, which a provider that rotates them treats as theft.
+  app.post(refreshPath, { config: { anonymous: true }, bodyLimit: 1 }, async (request, reply) => {
+    const found = await cookies.readRefreshToken(request.headers.cookie);
+    if (found === undefined) throw notLoggedIn();
+    const { identity, refreshToken } = found;
+    try {
+      // The cluster is not asked here: if it were down, the rotated refresh token would be lost.
+      const { header, overflow } = await store(identity, await refresher.refresh(refreshToken));
+      reply.header("set-cookie", header).header("cache-control", "no-store");
+      return { cookies: overflow } satisfies OverflowCookies;
+    } catch (error) {
+      // The error handler logs server errors.
+      if (error instanceof StatusError && error.code < 500) {
+        logger.warn("could not refresh a token", { user: identity.user, error });
+      }
+      throw error;
     }
   });
 }
 
+/** The console's page, with the cookies that it has to store before it continues. */
+function handoverPage(assets: Assets, handover: LoginHandover): string {
+  const meta = `<meta name="${loginHandoverName}" content="${encodeURIComponent(JSON.stringify(handover))}" />`;
+  return String(assets.get("/index.html")?.content ?? "</head>").replace("</head>", () => `${meta}</head>`);
+}
+
 const originOf = ({ headers: { host = "" } }: FastifyRequest) => `https://${host}`;
 
-/** A login leads back into the console, and nowhere else. */
-function isOurs(to: string, request: FastifyRequest): boolean {
+/** A login leads back into the console, and nowhere else. The address must fit into the cookie of the pending login. */
+function isOurs(to: unknown, request: FastifyRequest): to is string {
+  if (typeof to !== "string" || !/^\/[!-~]{0,1200}$/.test(to)) return false;
   const origin = originOf(request);
-  return to.startsWith("/") && URL.canParse(to, origin) && new URL(to, origin).origin === new URL(origin).origin;
+  return URL.canParse(to, origin) && new URL(to, origin).origin === new URL(origin).origin;
 }

@@ -1,6 +1,7 @@
-import type { IncomingMessage, Server } from "node:http";
+import { type IncomingMessage, type Server, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
+import type { ProtectConnection } from "#kube/process/server-limits.ts";
 import { closeReason } from "#kube/web-socket.ts";
 import type { Page } from "./live.ts";
 
@@ -24,6 +25,8 @@ export interface SocketOptions {
   readonly path: string;
   /** Lets a page in. Rejects with an error that has the HTTP `code` of the refusal. */
   readonly open: (request: IncomingMessage) => Promise<(page: Page) => Conversation>;
+  /** Called for each page that is let in. */
+  readonly protect?: ProtectConnection;
 }
 
 export interface Sockets {
@@ -33,7 +36,7 @@ export interface Sockets {
 }
 
 /** Serves the WebSockets of pages. */
-export function serveSockets(server: Server, { path, open }: SocketOptions): Sockets {
+export function serveSockets(server: Server, { path, open, protect }: SocketOptions): Sockets {
   const sockets = new WebSocketServer({
     noServer: true,
     maxPayload: maxMessageBytes,
@@ -44,6 +47,8 @@ export function serveSockets(server: Server, { path, open }: SocketOptions): Soc
     if (request.url?.split("?")[0] !== path) return refuse(connection, 404);
     try {
       const begin = await open(request);
+      // This response never ends, so the protection lasts as long as the connection.
+      protect?.(new ServerResponse(request));
       sockets.handleUpgrade(request, connection, head, (socket) => converse(socket, begin));
     } catch (error) {
       refuse(connection, (error as { code?: unknown }).code);
@@ -64,7 +69,13 @@ export function serveSockets(server: Server, { path, open }: SocketOptions): Soc
 }
 
 function converse(socket: WebSocket, begin: (page: Page) => Conversation): void {
+  // A page can delay the closing handshake, so the conversation does not wait for it.
+  const close = (code: number, reason: string) => {
+    conversation.close();
+    socket.close(code, reason);
+  };
   const conversation = begin({
+    close,
     send: (text) =>
       new Promise((resolve) => {
         if (socket.bufferedAmount > maxWaitingBytes) socket.terminate();
@@ -75,11 +86,12 @@ function converse(socket: WebSocket, begin: (page: Page) => Conversation): void 
       }),
   });
   socket.on("message", (data, isBinary) => {
+    if (socket.readyState !== socket.OPEN) return;
     try {
       if (isBinary) throw new RangeError("messages are text");
       conversation.heard(String(data));
     } catch (error) {
-      socket.close(1007, error instanceof Error ? closeReason(error.message) : "not understood");
+      close(1007, error instanceof Error ? closeReason(error.message) : "not understood");
     }
   });
   socket.on("close", () => conversation.close());
@@ -88,5 +100,7 @@ function converse(socket: WebSocket, begin: (page: Page) => Conversation): void 
 
 function refuse(connection: Duplex, code: unknown): void {
   const status = typeof code === "number" && code >= 400 && code < 600 ? code : 500;
+  // The server has no timeout for this connection any more, and the client may never close its half.
+  connection.once("finish", () => connection.destroy());
   connection.end(`HTTP/1.1 ${status} Refused\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`);
 }

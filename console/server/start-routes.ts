@@ -4,7 +4,7 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { compileInputs, inputValues } from "#workflows/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import type { CallerOf } from "./server.ts";
+import type { CallerOf } from "./authentication.ts";
 
 /** Starts Workflows, with inputs as people typed them. */
 export function addStartRoutes(app: FastifyInstance, callerOf: CallerOf): void {

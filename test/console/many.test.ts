@@ -6,31 +6,29 @@ import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { workflowRuns } from "#api/resources.ts";
+import { runs, workflowRuns } from "#api/resources.ts";
+import { page as pageFiles } from "#console/assets/page.ts";
 import { intentHeader } from "#console/protocol.ts";
+import { assetsOf } from "#console/server/assets.ts";
+import { sessionMs } from "#console/server/login.ts";
 import type { Console } from "#console/server/server.ts";
-import { SingleSignOn } from "#console/server/single-sign-on.ts";
-import { trustingFetch } from "#console/server/trusting-fetch.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
-import { workflowRun } from "#test/integration/support/cluster.ts";
-import { Issuer } from "./issuer.ts";
-import { consoleForMany, type Tokens } from "./many.ts";
+import { bashRun, workflowRun } from "#test/integration/support/cluster.ts";
+import { Issuer, uuidGroups } from "./issuer.ts";
+import { consoleForMany, SkippingClock, type Tokens } from "./many.ts";
 import { ConsoleWorld } from "./world.ts";
 
 let world: ConsoleWorld;
 let running: Console;
 let issuer: Issuer;
 const tokens: Tokens = new Map();
+const clock = new SkippingClock();
 
 beforeAll(async () => {
   world = await ConsoleWorld.start();
-  issuer = await Issuer.start("console", (token) => tokens.set(token, ["default"]));
-  const client = { issuer: issuer.url, clientId: "console", clientSecret: "secret", scopes: ["openid"] };
-  running = await consoleForMany(
-    world.cluster,
-    tokens,
-    new SingleSignOn({ ...client, fetch: trustingFetch(issuer.ca) }),
-  );
+  issuer = await Issuer.start((token) => tokens.set(token, ["default"]), clock);
+  const assets = assetsOf(await pageFiles());
+  running = await consoleForMany(world.cluster.transport, tokens, { singleSignOn: issuer.client(), assets, clock });
   const job = { "runs-on": "bash", steps: [{ name: "say", run: "echo hello" }] };
   await world.cluster.create(workflowRuns, workflowRun("shared", { one: job }));
 });
@@ -108,6 +106,54 @@ test("when a token has expired, the login comes back where one was", async () =>
   tokens.set("of-eve-again", ["default"]);
   await logIn(page, "of-eve-again");
   await page.getByRole("log").getByText("hello").waitFor();
+  await page.context().close();
+});
+
+test("an open page shows that a permission was revoked, and later that the login has expired", async () => {
+  await world.cluster.create(runs, bashRun("endless", "echo started; sleep 600"));
+  tokens.set("of-kim", ["default"]);
+  const page = await open("/ns/default/runs/endless");
+  await logIn(page, "of-kim");
+  await page.getByRole("log").getByText("started").waitFor();
+  tokens.set("of-kim", []);
+  clock.skip();
+  const alerts = page.getByRole("alert");
+  await alerts
+    .getByText("your permission to get runs.logs.kruntimes.io/log in namespace default was revoked")
+    .waitFor();
+  await alerts.getByText("your permission to list runs.kruntimes.io in namespace default was revoked").waitFor();
+  clock.skip(sessionMs);
+  await page.getByText("Your login has expired").waitFor();
+  expect(await page.getByText("started").count()).toBe(0);
+  await page.context().close();
+});
+
+test("two tabs stay logged in with 200 groups and rotating refresh tokens, until one of them logs out", async () => {
+  issuer.groups = uuidGroups(200);
+  const first = await open("/ns/default/workflowruns");
+  await first.getByRole("link", { name: "Log in with single sign-on" }).click();
+  await first.getByRole("link", { name: "shared" }).waitFor();
+  const second = await first.context().newPage();
+  await second.goto(first.url());
+  await second.getByRole("link", { name: "shared" }).waitFor();
+  for (const round of [1, 2]) {
+    clock.skip(issuer.tokenMs);
+    const job = { "runs-on": "bash", steps: [{ name: "say", run: "true" }] };
+    await world.cluster.create(workflowRuns, workflowRun(`round-${round}`, { one: job }));
+    for (const page of [first, second]) await page.getByRole("link", { name: `round-${round}` }).waitFor();
+    expect(issuer.refreshes).toBe(round);
+  }
+  await first.getByRole("button", { name: "Log out" }).click();
+  await second.getByText("You logged out in another tab").waitFor();
+  expect(await first.context().cookies()).toEqual([]);
+  await first.context().close();
+});
+
+test("a token that is too large is reported on the login page", async () => {
+  issuer.groups = uuidGroups(400);
+  const page = await open("/");
+  await page.getByRole("link", { name: "Log in with single sign-on" }).click();
+  await page.getByText("Your token is too large").waitFor();
   await page.context().close();
 });
 

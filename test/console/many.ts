@@ -1,43 +1,82 @@
-import { randomBytes } from "node:crypto";
-import { page } from "#console/assets/page.ts";
-import { assetsOf } from "#console/server/assets.ts";
+import type { Assets } from "#console/server/assets.ts";
 import { tokenDoor } from "#console/server/door.ts";
+import { reviewMs } from "#console/server/rights.ts";
 import { type Console, serveConsole } from "#console/server/server.ts";
 import type { SingleSignOn } from "#console/server/single-sign-on.ts";
 import { createClient } from "#kube/client.ts";
+import type { Clock } from "#kube/ports.ts";
 import { silentLogger, systemClock, systemRandom } from "#kube/system.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { type ApiRequest, failure, StatusError, type Transport } from "#kube/transport.ts";
-import type { TestCluster } from "#test/integration/support/cluster.ts";
 
 /** Tokens that the cluster knows, each with the namespaces that it may look into. */
 export type Tokens = Map<string, readonly string[]>;
 
-/** A console for many, before a cluster that knows these tokens only: the local one has a single user, who may do everything. */
-export async function consoleForMany(
-  cluster: TestCluster,
-  tokens: Tokens,
-  singleSignOn?: SingleSignOn,
-): Promise<Console> {
-  const { cert, key } = makeCertificate("console");
+/** All replicas have this certificate. */
+export const certificate = makeCertificate("console");
+
+interface Options {
+  readonly singleSignOn?: SingleSignOn;
+  readonly clock?: Clock;
+  readonly assets?: Assets;
+}
+
+/** A replica of the team console, before a cluster that knows these tokens only: the local one has a single user, who may do everything. */
+export function consoleForMany(transport: Transport, tokens: Tokens, options: Options = {}): Promise<Console> {
+  const { singleSignOn, clock = systemClock, assets = new Map() } = options;
   return serveConsole({
     port: 0,
     host: "127.0.0.1",
-    tls: { cert, key },
-    key: randomBytes(32),
-    door: tokenDoor({
-      connect: (token) => createClient(guarded(cluster.transport, token, tokens)),
-      clock: systemClock,
-    }),
+    tls: { cert: certificate.cert, key: certificate.key },
+    key: new Uint8Array(32).fill(7),
+    door: tokenDoor({ connect: (token) => createClient(guarded(transport, token, tokens)), clock }),
     singleSignOn,
-    assets: assetsOf(await page()),
+    assets,
     server: "https://cluster.test",
     namespace: "default",
-    clock: systemClock,
+    clock,
     random: systemRandom,
     logger: silentLogger,
   });
 }
+
+/** Real time, which a test can move forward. Timers that become due fire at once. */
+export class SkippingClock implements Clock {
+  readonly #timers = new Set<{ readonly due: number; readonly fire: () => void }>();
+  #skippedMs = 0;
+
+  now(): number {
+    return systemClock.now() + this.#skippedMs;
+  }
+
+  monotonic(): number {
+    return systemClock.monotonic() + this.#skippedMs;
+  }
+
+  after(ms: number, fn: () => void): () => void {
+    const cancel = () => {
+      this.#timers.delete(timer);
+      cancelReal();
+    };
+    const fire = () => {
+      cancel();
+      fn();
+    };
+    const timer = { due: this.monotonic() + ms, fire };
+    const cancelReal = systemClock.after(ms, fire);
+    this.#timers.add(timer);
+    return cancel;
+  }
+
+  /** @param ms by default, until the next review of permissions */
+  skip(ms = reviewMs): void {
+    this.#skippedMs += ms;
+    for (const timer of this.#timers) if (timer.due <= this.monotonic()) timer.fire();
+  }
+}
+
+/** The tokens `ann` and `ann.2` belong to the same user. */
+const nameOf = (token: string): string => token.split(".")[0] ?? "";
 
 /** What an API server with users and RBAC says no to. */
 function guarded(transport: Transport, token: string, tokens: Tokens): Transport {
@@ -54,10 +93,11 @@ function guarded(transport: Transport, token: string, tokens: Tokens): Transport
     ...transport,
     async request<T>(request: ApiRequest): Promise<T> {
       const allowed = check(request);
-      const answer = await transport.request<T>(request);
-      if (!request.path.endsWith("/selfsubjectaccessreviews")) return answer;
+      if (request.path.endsWith("/selfsubjectreviews"))
+        return { status: { userInfo: { username: nameOf(token) } } } as T;
+      if (!request.path.endsWith("/selfsubjectaccessreviews")) return transport.request<T>(request);
       const { spec } = request.body as { spec: { resourceAttributes: { namespace?: string } } };
-      return { ...answer, status: { allowed: allowed.includes(spec.resourceAttributes.namespace ?? "") } };
+      return { status: { allowed: allowed.includes(spec.resourceAttributes.namespace ?? "") } } as T;
     },
     async stream<T>(request: ApiRequest): Promise<AsyncIterable<T>> {
       check(request);

@@ -103,7 +103,7 @@ test("after a restart of the console the page says so, and its new link leads on
   const page = await world.open("/ns/default/runtimes/bash");
   await page.getByText("1 of 1 Pods ready").waitFor();
   await world.restartConsole();
-  await page.getByText("Your login has ended").waitFor();
+  await page.getByText("Your login has expired").waitFor();
   await page.getByLabel("Token").fill(new URL(world.console.link).hash.replace("#key=", ""));
   await page.getByRole("button", { name: "Log in" }).click();
   await page.getByText("1 of 1 Pods ready").waitFor();

@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { Agent, fetch } from "undici";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { Capture } from "#cli/testing/capture.ts";
@@ -6,6 +7,7 @@ import { type OwnConsole, ownConsole } from "#console/server/own-console.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
+import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/console/many.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { ConsolePage } from "./support/console-page.ts";
 import { krtHere } from "./support/krt-in-process.ts";
@@ -149,6 +151,35 @@ test("an artifact is downloaded as it was stored", async () => {
     code: 404,
     body: { message: "there is no artifact other of stores" },
   });
+});
+
+test("a followed log and a download end when the permission is revoked", async () => {
+  const tokens: Tokens = new Map([["ann", [namespace]]]);
+  const clock = new SkippingClock();
+  const team = await consoleForMany(cluster.transport, tokens, { clock });
+  onTestFinished(() => team.close());
+  const tls = { ca: certificate.cert, servername: "localhost" };
+  const ann = new ConsolePage(team.port, tls);
+  await ann.logIn("ann");
+  await cluster.create(runs, bashRun("endless", "echo started; sleep 600"));
+  // Larger than the buffers on the way, so that the download is still in progress.
+  await cluster.create(runs, bashRun("large", 'head -c 32M /dev/zero > "$KRUNTIME_ARTIFACTS_DIR/large"'));
+  await cluster.finished("large");
+  const live = await ann.live();
+  const log = live.follow({ log: { namespace, name: "endless" } });
+  await live.until(log, (told) => told.some(({ log = [] }) => log.some(({ message }) => message === "started")));
+  const download = await fetch(`${ann.origin}/api/artifacts/runs/default/large/large`, {
+    headers: { cookie: ann.cookie },
+    dispatcher: new Agent({ connect: tls }),
+  });
+  expect(download.status).toBe(200);
+
+  tokens.set("ann", []);
+  clock.skip();
+  const told = await live.until(log, (all) => all.some(({ error }) => error !== undefined));
+  expect(told.at(-1)?.error).toMatchObject({ code: 403, message: expect.stringContaining("was revoked") });
+  await expect(download.arrayBuffer()).rejects.toThrow("terminated");
+  live.close();
 });
 
 test("krt console prints a link that leads in, and ends with Ctrl-C", async () => {

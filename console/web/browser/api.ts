@@ -1,5 +1,4 @@
-import { signal } from "@preact/signals";
-import { intentHeader, type Refusal } from "#console/protocol.ts";
+import { intentHeader, type Refusal, tokenExpiredReason } from "#console/protocol.ts";
 
 /** The console's server, or the cluster behind it, said no. */
 export class RefusedError extends Error {
@@ -12,11 +11,29 @@ export class RefusedError extends Error {
   }
 }
 
-/** Rises each time that the server does not know who asks. */
-export const strangerCalls = signal(0);
+type Method = "GET" | "POST" | "DELETE";
 
-/** Asks the console's server. @throws RefusedError */
-export async function ask<T>(method: "GET" | "POST" | "DELETE", path: string, body?: unknown): Promise<T> {
+let checkLogin = async (): Promise<void> => {};
+
+/** Sets the function that refreshes or ends the login after a 401. */
+export function onUnauthorized(handler: () => Promise<void>): void {
+  checkLogin = handler;
+}
+
+/** Asks the console's server, and repeats the request once after a 401 if that is safe. @throws RefusedError */
+export async function ask<T>(method: Method, path: string, body?: unknown): Promise<T> {
+  try {
+    return await send<T>(method, path, body);
+  } catch (error) {
+    if (!(error instanceof RefusedError) || error.refusal.code !== 401) throw error;
+    await checkLogin();
+    if (method !== "GET" && error.refusal.reason !== tokenExpiredReason) throw error;
+    return send<T>(method, path, body);
+  }
+}
+
+/** Sends one request. @throws RefusedError */
+export async function send<T>(method: Method, path: string, body?: unknown): Promise<T> {
   const response = await fetch(path, {
     method,
     headers: { [intentHeader]: "1", ...(body !== undefined && { "content-type": "application/json" }) },
@@ -25,7 +42,6 @@ export async function ask<T>(method: "GET" | "POST" | "DELETE", path: string, bo
   const text = await response.text();
   if (response.ok)
     return (response.headers.get("content-type")?.startsWith("application/json") ? JSON.parse(text) : text) as T;
-  if (response.status === 401) strangerCalls.value++;
   throw new RefusedError(refusalIn(text, response.status));
 }
 

@@ -1,11 +1,14 @@
 import { signal } from "@preact/signals";
-import type { Ask, LogTopic, Selection, Told } from "#console/protocol.ts";
+import { type Ask, type LogTopic, loginExpiredCode, type Selection, type Told } from "#console/protocol.ts";
 import { after } from "../browser/clock.ts";
 import { checkSession, session } from "./session.ts";
 
 /** Pauses before the connection is made again, in milliseconds: doubled from the first to the longest. */
 const firstPauseMs = 250;
 const longestPauseMs = 10_000;
+
+/** The pause before a topic is requested again after a temporary error, in milliseconds. */
+const retryMs = 5000;
 
 interface Topic {
   /** What is asked for now; a log goes on where it broke. */
@@ -45,6 +48,22 @@ session.subscribe((who) => {
 
 const send = (ask: Ask) => socket?.send(JSON.stringify(ask));
 
+function resume(id: number): void {
+  const topic = topics.get(id);
+  if (topic === undefined) return;
+  topic.again();
+  send({ id, ...topic.ask() });
+}
+
+/** A connection keeps the token that it was opened with, so a refreshed token needs a new connection. */
+async function reconnect(old: WebSocket): Promise<void> {
+  await checkSession();
+  if (socket !== old) return;
+  old.close();
+  socket = undefined;
+  if (topics.size > 0) connect();
+}
+
 function connect(): void {
   const next = new WebSocket(`${location.origin.replace(/^http/, "ws")}/api/live`);
   socket = next;
@@ -53,21 +72,23 @@ function connect(): void {
     wasOpen = true;
     failures = 0;
     connected.value = true;
-    for (const [id, topic] of topics) {
-      topic.again();
-      send({ id, ...topic.ask() });
-    }
+    for (const id of topics.keys()) resume(id);
   };
   next.onmessage = ({ data }) => {
     if (socket !== next) return;
     const told = JSON.parse(String(data)) as Told;
     const topic = topics.get(told.id);
-    if (told.error !== undefined || told.end) topics.delete(told.id);
-    if (told.error?.code === 401) void checkSession();
+    if (told.error?.code === 401) {
+      void checkSession();
+      after(retryMs, () => socket === next && void reconnect(next));
+    } else if (told.error?.code === 503) {
+      after(retryMs, () => socket === next && next.readyState === WebSocket.OPEN && resume(told.id));
+    } else if (told.error !== undefined || told.end) topics.delete(told.id);
     topic?.heard(told);
   };
-  next.onclose = () => {
+  next.onclose = ({ code }) => {
     if (socket !== next) return;
+    if (code === loginExpiredCode) return void reconnect(next);
     socket = undefined;
     if (topics.size === 0) return;
     failures++;

@@ -69,7 +69,11 @@ export function useLog(topic: LogTopic | undefined): Log {
     };
     const leave = follow({
       ask: () => ({ log: { ...asked, ...(cursor !== undefined && { cursor }) } }),
-      again: () => {},
+      again() {
+        if (last.error === undefined) return;
+        last = {};
+        publish();
+      },
       heard(told) {
         const { log = [] } = told;
         reader.take(log);

@@ -1,6 +1,8 @@
 import { signal } from "@preact/signals";
-import type { SessionInfo } from "#console/protocol.ts";
-import { ask, RefusedError, strangerCalls } from "../browser/api.ts";
+import { type OverflowCookies, refreshPath, type SessionInfo, tokenExpiredReason } from "#console/protocol.ts";
+import { onUnauthorized, RefusedError, send } from "../browser/api.ts";
+import { after } from "../browser/clock.ts";
+import { loginHandover, logouts, storeCookies, withLoginLock } from "../browser/login-storage.ts";
 
 /** Who looks: undefined until it is known, null when nobody is logged in. */
 export const session = signal<SessionInfo | null | undefined>(undefined);
@@ -8,23 +10,80 @@ export const session = signal<SessionInfo | null | undefined>(undefined);
 /** Why nobody is logged in, when there is more to tell than that. */
 export const farewell = signal<string | undefined>(undefined);
 
-/** Finds out whether somebody is logged in still. */
-export async function checkSession(): Promise<void> {
+/** The shortest pause between two attempts to refresh the token, in milliseconds. */
+const refreshPauseMs = 5000;
+
+let checking: Promise<void> | undefined;
+let cancelCheck = () => {};
+
+/** Finds out whether the user is still logged in, and refreshes the token if that is due. */
+export function checkSession(): Promise<void> {
+  checking ??= withLoginLock(check).finally(() => {
+    checking = undefined;
+  });
+  return checking;
+}
+
+async function check(): Promise<void> {
+  cancelCheck();
   try {
-    session.value = await ask<SessionInfo>("GET", "/api/session");
+    const info = await currentSession();
+    session.value = info;
+    if (info.refreshInMs !== undefined) cancelCheck = after(Math.max(info.refreshInMs, refreshPauseMs), checkSession);
   } catch (error) {
-    // A console that is away for a moment has logged nobody out.
-    if (!(error instanceof RefusedError) || error.refusal.code !== 401) return;
-    if (session.value) farewell.value = "Your login has ended. Log in again; the page stays where it is.";
-    session.value = null;
+    if (isUnauthorized(error)) endSession(expiryMessage());
+    else if (error instanceof RefusedError && error.refusal.code === 413) endSession(ssoTroubles["too-large"]);
+    // An outage of the console or of the identity provider does not log anyone out.
+    else cancelCheck = after(refreshPauseMs, checkSession);
   }
+}
+
+/** Asks the server first, because another tab may have refreshed the token already. */
+async function currentSession(): Promise<SessionInfo> {
+  const read = () => send<SessionInfo>("GET", "/api/session");
+  const info = await read().catch((error: unknown) => {
+    if (isUnauthorized(error) && error.refusal.reason === tokenExpiredReason) return undefined;
+    throw error;
+  });
+  if (info !== undefined && info.refreshInMs !== 0) return info;
+  try {
+    await storeCookies(await send<OverflowCookies>("POST", refreshPath));
+  } catch (error) {
+    if (info === undefined) throw error;
+    // The current token works until it expires.
+    return info;
+  }
+  return read();
+}
+
+const isUnauthorized = (error: unknown): error is RefusedError =>
+  error instanceof RefusedError && error.refusal.code === 401;
+
+const expiryMessage = (): string =>
+  session.value?.own
+    ? "Your login has expired. Open the link that krt console printed again."
+    : "Your login has expired. Log in again to continue on this page.";
+
+function endSession(why: string | undefined): void {
+  cancelCheck();
+  if (session.value) farewell.value = why;
+  session.value = null;
 }
 
 /** @throws RefusedError when the token is none */
 export async function logIn(token: string): Promise<void> {
-  await ask("POST", "/api/session", { token });
-  farewell.value = undefined;
-  await checkSession();
+  await withLoginLock(async () => {
+    const overflow = await send<OverflowCookies | "">("POST", "/api/session", { token });
+    if (overflow !== "") await storeCookies(overflow);
+    farewell.value = undefined;
+    await check();
+  });
+}
+
+export async function logOut(): Promise<void> {
+  await withLoginLock(() => send("DELETE", "/api/session"));
+  logouts.postMessage(null);
+  endSession(undefined);
 }
 
 /** Why a login at the identity provider came to nothing. */
@@ -32,10 +91,21 @@ const ssoTroubles: Readonly<Record<string, string>> = {
   unavailable: "The identity provider cannot be reached. Try again, or log in with a token.",
   late: "The login took too long, or was begun in another browser. Try again.",
   refused: "The identity provider or the cluster has refused the login. The log of the console tells why.",
+  "not-stored": "Your browser could not store the login. Allow cookies for this site, or update the browser.",
+  "too-large":
+    "Your token is too large for the console. Ask your administrator to include fewer groups in it, or log in with the token of a ServiceAccount.",
 };
 
 /** `krt console` prints a link with its key behind `#`, which browsers tell nobody. */
 export async function begin(): Promise<void> {
+  const handover = loginHandover();
+  if (handover !== undefined) {
+    const stored = withLoginLock(() => storeCookies(handover));
+    return stored.then(
+      () => location.replace(handover.to),
+      () => location.replace("/#login=not-stored"),
+    );
+  }
   const key = /^#key=(.+)$/.exec(location.hash)?.[1];
   if (key !== undefined) {
     history.replaceState(null, "", location.pathname + location.search);
@@ -54,7 +124,5 @@ export async function begin(): Promise<void> {
   if (session.value === undefined) session.value = null;
 }
 
-// Whatever is refused for want of a login shows that it has ended.
-strangerCalls.subscribe(() => {
-  if (session.peek()) void checkSession();
-});
+onUnauthorized(checkSession);
+logouts.onmessage = () => endSession("You logged out in another tab.");

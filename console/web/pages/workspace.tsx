@@ -7,6 +7,7 @@ import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
 import { Table } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
+import { Trouble } from "../parts/trouble.tsx";
 import { Why } from "../parts/why.tsx";
 import { runColumns } from "./runs.tsx";
 
@@ -60,11 +61,12 @@ export function WorkspacePage({ namespace, name }: Place) {
 }
 
 function Holders({ namespace, name, runtime }: Place & { readonly runtime: string }) {
-  const { objects, synced } = useObjects<Run>({
+  const { objects, synced, error } = useObjects<Run>({
     resource: "runs",
     namespace,
     fieldSelector: `spec.runtime=${runtime}`,
   });
+  if (error !== undefined) return <Trouble error={error} />;
   const rows = [...objects.values()].filter(({ spec }) => spec.workspace?.name === name);
   return <Table columns={runColumns} rows={rows} empty={synced ? "No Run refers to it." : "Loading…"} />;
 }

@@ -1,7 +1,6 @@
 import { useLocation } from "preact-iso";
 import type { SessionInfo } from "#console/protocol.ts";
-import { ask } from "../browser/api.ts";
-import { session as current } from "../live/session.ts";
+import { logOut } from "../live/session.ts";
 import { listPath } from "../model/paths.ts";
 import { views } from "../model/views.ts";
 
@@ -11,10 +10,6 @@ export function Top({ session }: { readonly session: SessionInfo }) {
   const [, scope, first, second] = path.split("/");
   const namespace = scope === "ns" && first !== undefined ? decodeURIComponent(first) : undefined;
   const view = (scope === "ns" ? second : first) ?? "workflowruns";
-  const logOut = async () => {
-    await ask("DELETE", "/api/session");
-    current.value = null;
-  };
   return (
     <header class="top">
       <a class="brand" href="/">

@@ -4,7 +4,7 @@ import type { ApiStatus } from "#api/meta.ts";
 export function Trouble({ error }: { readonly error: Pick<ApiStatus, "code" | "message"> }) {
   const advice =
     error.code === 403
-      ? "Choose another namespace, or ask whoever runs the cluster for the right."
+      ? "Choose another namespace, or ask your cluster administrator for the permission."
       : "Try again in a moment.";
   return (
     <div class="notice bad" role="alert">

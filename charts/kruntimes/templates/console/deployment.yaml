@@ -10,6 +10,13 @@
 {{- if $oidc.issuerURL }}
 {{- $id := required "console.oidc.clientID is missing: name the client that the issuer knows" $oidc.clientID }}
 {{- $args = concat $args (list (printf "--oidc-issuer-url=%s" $oidc.issuerURL) (printf "--oidc-client-id=%s" $id) (printf "--oidc-scopes=%s" (join "," $oidc.scopes))) }}
+{{- with $oidc.authParams }}
+{{- $params := list }}
+{{- range $name, $value := . }}
+{{- $params = append $params (printf "%s=%s" (urlquery $name) (urlquery $value)) }}
+{{- end }}
+{{- $args = append $args (printf "--oidc-auth-params=%s" (join "&" $params)) }}
+{{- end }}
 {{- with $oidc.existingSecret }}
 {{- $args = append $args "--oidc-client-secret-file=/oidc/client-secret" }}
 {{- $volumes = append $volumes (dict "name" "oidc" "secret" (dict "secretName" .)) }}
