@@ -12,7 +12,7 @@ const suspicious = new RegExp(`${oddSpace}|${loneCr.source}|\`\`\`|~~~`);
 const inKey = new RegExp(String.raw`^(?:-|[\w./-]+:|[\w./-]+(?=${oddSpace}+:))?(?=${oddSpace})`);
 const beforeValue = new RegExp(`^(?=${oddSpace})`);
 /** Indentation that contains one turns a key into a continuation of the previous line's value. */
-const inIndentation = new RegExp(String.raw`^[^]*?\n *(?=${oddSpace}\s*(?:- |[\w./-]+:))`);
+const inIndentation = new RegExp(String.raw`^[^]*?\n *(?=${oddSpace}[^\S\n]*(?:- |[\w./-]+:))`);
 
 /** Returns the first such problem. Scripts and quoted strings may contain any of these characters. */
 export function pastedProblem(file: string, text: string): Problem | undefined {

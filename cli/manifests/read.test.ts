@@ -99,6 +99,13 @@ test("a script that was saved by Windows has lines as shells want them", async (
   expect(await readScript("job.sh", files)).toBe("#!/bin/bash\necho hello\n");
 });
 
+test.each([
+  ["echo a\recho b\r", "echo a\necho b\n"],
+  ["printf 'a\rb'\n", "printf 'a\rb'\n"],
+])("a CR ends a line only in a script without LF: %j", async (text, script) => {
+  expect(await readScript("job.sh", fakeFiles({ "job.sh": text }))).toBe(script);
+});
+
 test("objects of a List are read one by one, without what a server wrote into them", async () => {
   const item = (name: string) => `
 - apiVersion: v1
