@@ -5,7 +5,7 @@ import type { OutputPiece } from "./remote-operation.ts";
 export type Content = string | Uint8Array | AsyncIterable<Uint8Array>;
 
 export interface CommandOptions {
-  /** Relative to the directory of the session, which is the default. */
+  /** A path inside the session, such as `src` or `~/project`. The default is the working directory of the session. */
   readonly directory?: string | undefined;
   /** Variables on top of those of the session. */
   readonly env?: Readonly<Record<string, string>> | undefined;
@@ -83,7 +83,7 @@ export interface Sandbox extends AsyncDisposable {
   readFile(path: string): Promise<Buffer>;
   /** The same in pieces. */
   readStream(path: string, range?: { readonly offset?: number; readonly length?: number }): AsyncIterable<Buffer>;
-  /** Writes a file whole, with its directories: readers see the old or the new one. */
+  /** Writes a file atomically and creates its directories. An existing file keeps its mode, and a link is followed. */
   writeFile(
     path: string,
     content: Content,

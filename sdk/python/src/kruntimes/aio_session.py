@@ -90,11 +90,13 @@ class AsyncSession:
     async def list_files(self, path: str = ".") -> list[str]:
         """The names in a directory, in their order."""
         names: list[str] = []
+        request: dict[str, str | int] = {"path": path, "limit": 1000}
         while True:
-            page = await self._run(Operation({"listFiles": {"path": path, **({"after": names[-1]} if names else {})}}))
+            page = await self._run(Operation({"listFiles": request}))
             names += [file["name"] for file in page.get("files", [])]
             if "next" not in page:
                 return names
+            request = {**request, "after": page["next"]}
 
     async def close(self) -> None:
         """Ends the session and has its artifacts stored; `wait(session.name)` of the cluster waits for that."""
