@@ -3,6 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { New } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs.ts";
+import { IncompleteAnswerError } from "#client/functions/answer-body.ts";
 import { callFunction, deployFunction, endFunction, isFunction } from "#client/functions/functions.ts";
 import { NoGatewayError } from "#client/gateway/place.ts";
 import { StatusError } from "#kube/transport.ts";
@@ -221,12 +222,16 @@ function callError(name: string, error: unknown, invokedAs: string): unknown {
     const advice = "Install the chart with gateway.enabled=true, or start a local cluster with krt local up.";
     return new CliError(error.message, { advice, exitCode: exitCodes.refused, cause: error });
   }
+  if (error instanceof IncompleteAnswerError) {
+    const advice = `The handler failed or the connection was lost; \`${invokedAs} logs ${name}\` may show why.`;
+    return new CliError(error.message, { advice, exitCode: exitCodes.failed, cause: error });
+  }
   if (!(error instanceof StatusError)) return error;
   const advice = adviceFor[error.reason ?? ""]?.(name, invokedAs);
   if (advice === undefined) return error;
   const trace = error.status.details?.causes?.find(({ reason }) => reason === "Trace")?.message;
   const exitCode = error.reason === "CallTimeout" ? exitCodes.timeout : exitCodes.failed;
-  return new CliError(`function ${name}: ${error.message}`, {
+  return new CliError(`function ${name}: ${error.reason}: ${error.message}`, {
     advice,
     exitCode,
     cause: error,

@@ -1,5 +1,6 @@
 /** What front ends do with functions. */
 
+import { framingHeader, framingVersion } from "#api/function-stream.ts";
 import { callIdHeader, callPath } from "#api/gateway-api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { New } from "#api/meta.ts";
@@ -11,6 +12,7 @@ import { createRun } from "#client/runs/runs.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { failure, isAlreadyExists, isNotFound, isOverQuota, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";
+import { answerBody } from "./answer-body.ts";
 
 export interface CallOptions {
   /** Names the call in logs; by default the gateway makes one up. */
@@ -27,7 +29,7 @@ export interface CallAnswer {
   /** HTTP status; 200 unless the handler says otherwise. */
   readonly code: number;
   readonly contentType: string;
-  /** The bytes as they come; to be read once. */
+  /** The bytes as they come; to be read once. Reading throws a StatusError if the function fails after its first item. */
   readonly body: AsyncIterable<Uint8Array>;
 }
 
@@ -46,13 +48,15 @@ export async function callFunction(
     path: callPath(namespace, name),
     headers: {
       "content-type": contentType,
+      [framingHeader]: framingVersion,
       ...(id !== undefined && { [callIdHeader]: id }),
       ...(accept !== undefined && { accept }),
     },
     body: input,
     signal,
   });
-  return { code: answer.code, contentType: String(answer.headers["content-type"] ?? ""), body: answer.body };
+  const body = answerBody(name, answer, signal);
+  return { code: answer.code, contentType: String(answer.headers["content-type"] ?? ""), body };
 }
 
 /** Waits until a function takes calls, or has ended. @throws DeletedError */

@@ -1,4 +1,6 @@
 /** Calls with values of JavaScript in place of bytes. */
+import { types } from "node:util";
+import { charsetOf, encodingOf } from "#api/charset.ts";
 import type { Gateway } from "#client/gateway/gateway.ts";
 import { type CallAnswer, type CallOptions, callFunction } from "./functions.ts";
 
@@ -16,18 +18,36 @@ export class FunctionAnswerError extends Error {
   }
 }
 
-const isBytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array;
+async function bytesOf(input: unknown): Promise<Uint8Array | undefined> {
+  if (ArrayBuffer.isView(input)) return new Uint8Array(input.buffer, input.byteOffset, input.byteLength);
+  if (input instanceof Blob) return new Uint8Array(await input.arrayBuffer());
+  return input instanceof ArrayBuffer || input instanceof SharedArrayBuffer ? new Uint8Array(input) : undefined;
+}
+
+/** Converts or rejects the values that JSON.stringify would silently write as {}, as the worker does for an answer. */
+function replacer(key: string, value: unknown): unknown {
+  if (typeof value !== "object" || value === null || types.isBoxedPrimitive(value)) return value;
+  if (value instanceof Set || types.isTypedArray(value)) return [...value];
+  if (value instanceof Map && [...value.keys()].every((one) => Object(one) !== one)) return Object.fromEntries(value);
+  const tag = Object.prototype.toString.call(value).slice(8, -1);
+  const isOpaque = tag !== "Object" && tag !== "Array" && Object.keys(value).length === 0;
+  if (isOpaque && value instanceof Error) return { name: value.name, message: value.message };
+  if (!isOpaque && !(Symbol.asyncIterator in value)) return value;
+  const place = key === "" ? "" : ` in the field ${JSON.stringify(key)}`;
+  throw new TypeError(`the ${value.constructor?.name ?? tag}${place} cannot be sent as JSON; convert it first`);
+}
 
 function jsonOf(input: unknown): Buffer {
-  const text: string | undefined = input === undefined ? "" : JSON.stringify(input);
+  const text: string | undefined = input === undefined ? "" : JSON.stringify(input, replacer);
   if (text === undefined) throw new TypeError(`a ${typeof input} cannot be sent as JSON`);
   return Buffer.from(text);
 }
 
 async function send(gateway: Pick<Gateway, "send">, target: Target, input: unknown, options: CallOptions) {
-  const { contentType = isBytes(input) ? "application/octet-stream" : "application/json" } = options;
-  const bytes = isBytes(input) ? input : jsonOf(input);
-  const answer = await callFunction(gateway, target, bytes, { ...options, contentType });
+  const bytes = await bytesOf(input);
+  const bytesType = (input instanceof Blob && input.type) || "application/octet-stream";
+  const { contentType = bytes === undefined ? "application/json" : bytesType } = options;
+  const answer = await callFunction(gateway, target, bytes ?? jsonOf(input), { ...options, contentType });
   if (answer.code >= 400) throw new FunctionAnswerError(target.name, answer.code, await readValue(answer));
   return answer;
 }
@@ -70,7 +90,7 @@ export async function* streamValues(
     const value = await readValue(answer);
     if (value !== undefined) yield value;
   } else if (type === "application/x-ndjson") yield* itemsIn(answer.body);
-  else yield* type.startsWith("text/") ? textsIn(answer.body) : answer.body;
+  else yield* type.startsWith("text/") ? textsIn(answer.body, decoderFor(answer)) : answer.body;
 }
 
 const mediaType = ({ contentType }: CallAnswer) => contentType.replace(/;.*/, "").trim().toLowerCase();
@@ -79,12 +99,13 @@ async function readValue(answer: CallAnswer): Promise<unknown> {
   const type = mediaType(answer);
   if (type === "application/x-ndjson") return Array.fromAsync(itemsIn(answer.body));
   const bytes = Buffer.concat(await Array.fromAsync(answer.body));
-  if (type === "application/json") return bytes.length === 0 ? undefined : JSON.parse(bytes.toString("utf8"));
-  return type.startsWith("text/") ? bytes.toString("utf8") : bytes;
+  if (type === "application/json") return bytes.length === 0 ? undefined : JSON.parse(decoderFor(answer).decode(bytes));
+  return type.startsWith("text/") ? decoderFor(answer).decode(bytes) : bytes;
 }
 
-async function* textsIn(body: CallAnswer["body"]): AsyncGenerator<string> {
-  const decoder = new TextDecoder();
+const decoderFor = ({ contentType }: CallAnswer) => new TextDecoder(encodingOf(charsetOf(contentType) ?? "utf-8"));
+
+async function* textsIn(body: CallAnswer["body"], decoder = new TextDecoder()): AsyncGenerator<string> {
   for await (const chunk of body) yield decoder.decode(chunk, { stream: true });
 }
 

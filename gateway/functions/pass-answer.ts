@@ -31,7 +31,8 @@ export function passAnswer(
     },
     onResponseEnd: () => void raw.end(),
     onResponseError(_call, error) {
-      if (raw.headersSent) raw.destroy();
+      // Delivers what the handler yielded before the failure, and leaves the response incomplete.
+      if (raw.headersSent) raw.socket?.destroySoon();
       else begun.reject(error);
     },
   };

@@ -2,14 +2,21 @@ import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import { type Cluster, connect, FunctionAnswerError, FunctionNotReadyError } from "#client/index.ts";
-import { bashRuntime, TestCluster } from "./support/cluster.ts";
+import { secrets } from "#kube/builtin.ts";
+import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 
+const password = "hunter2hunter2";
+const env = [{ name: "PW", valueFrom: { secretKeyRef: { name: "db", key: "password" } } }];
 let server: TestCluster;
 let cluster: Cluster;
 beforeAll(async () => {
   server = await TestCluster.start();
   const { artifactStore: _, ...spec } = bashRuntime().spec;
-  await server.create(runtimes, { ...bashRuntime({}, "python"), spec });
+  await server.create(secrets, { metadata: { name: "db", namespace }, stringData: { password } });
+  await server.create(runtimes, {
+    ...bashRuntime({}, "python"),
+    spec: { ...spec, secrets: ["db"], capacity: { resources: { runs: 16 } } },
+  });
   cluster = await connect({ kubeconfig: server.cluster.kubeconfig });
 });
 afterAll(async () => {
@@ -17,11 +24,12 @@ afterAll(async () => {
   await server.stop();
 });
 
-const deploy = (name: string, inline: string) =>
+const deploy = (name: string, inline: string, callTimeout = "30s") =>
   cluster.deployFunction(name, {
     runtime: "python",
     source: { inlinePath: "source.py", inline },
-    mode: { function: { handler: "source.handle" } },
+    env,
+    mode: { function: { handler: "source.handle", callTimeout } },
   });
 
 test("the example of the manual does what it says", async () => {
@@ -41,6 +49,10 @@ test("a function takes and gives values, bytes and streams", async () => {
   expect(await cluster.callFunction("echo")).toBe(null);
   expect(await cluster.callFunction("echo", [1, "ä"])).toEqual([1, "ä"]);
   expect(await cluster.callFunction("echo", Buffer.of(0, 255))).toEqual(Buffer.of(0, 255));
+  expect(await cluster.callFunction("echo", Uint8Array.of(0, 255).buffer)).toEqual(Buffer.of(0, 255));
+  expect(await cluster.callFunction("echo", new Blob(["é"], { type: "text/plain" }))).toBe("é");
+  expect(await cluster.callFunction("echo", new Map([["a", new Set([1])]]))).toEqual({ a: [1] });
+  await expect(cluster.callFunction("echo", { file: new Blob([]) })).rejects.toThrow('the Blob in the field "file"');
   await deploy("count", "def handle(event):\n  for n in range(event): yield n");
   expect(await cluster.callFunction("count", 3)).toEqual([0, 1, 2]);
   const seen: unknown[] = [];
@@ -64,4 +76,36 @@ test("a function that is deployed again answers anew", async () => {
   expect(await cluster.callFunction("version")).toBe(1);
   await deploy("version", "def handle(event): return 2");
   expect(await cluster.callFunction("version")).toBe(2);
+});
+
+test("a generator that raises delivers its items and then fails with HandlerFailed, without the Secret", async () => {
+  await deploy(
+    "half",
+    "import os\ndef handle(event):\n  yield from event\n  raise RuntimeError('no ' + os.environ['PW'])",
+  );
+  const trace = { reason: "Trace", message: expect.stringMatching(/source\.py.*RuntimeError: no \*\*\*$/s) };
+  const failed = { reason: "HandlerFailed", message: "RuntimeError: no ***", status: { details: { causes: [trace] } } };
+  const seen: unknown[] = [];
+  const read = async () => {
+    for await (const item of cluster.streamFunction("half", [1, 2])) seen.push(item);
+  };
+  await expect(read()).rejects.toMatchObject(failed);
+  expect(seen).toEqual([1, 2]);
+  await expect(cluster.callFunction("half", [1])).rejects.toMatchObject(failed);
+  await expect(cluster.callFunction("half", [])).rejects.toMatchObject(failed);
+});
+
+test("a generator that takes too long fails with CallTimeout", async () => {
+  await deploy("stalls", "import time\ndef handle():\n  yield 1\n  time.sleep(60)", "500ms");
+  await expect(cluster.callFunction("stalls")).rejects.toMatchObject({ reason: "CallTimeout" });
+});
+
+test("a Secret is masked when a handler cannot be loaded and in the errors of a session, but not in a command's output", async () => {
+  await expect(deploy("leaks", "import os\nraise OSError(os.environ['PW'])")).rejects.toThrow(
+    /OSError: \*\*\*.*OSError: \*\*\*/s,
+  );
+  await using session = await cluster.openSession({ runtime: "python", env });
+  expect(await session.exec([password])).toMatchObject({ exitCode: 127, message: "*** was not found" });
+  await expect(session.readFile(password)).rejects.toThrow("***");
+  expect(await session.exec("echo $PW")).toMatchObject({ stdout: `${password}\n` });
 });

@@ -87,3 +87,18 @@ test("a Secret is masked in the message and the trace, also where a long text is
   expect(body).not.toMatch(/hun|er2/);
   expect(body.length).toBeLessThan(13_000);
 });
+
+test("a caller of server-sent events gets the items and an error event before the stream breaks off", async () => {
+  async function* chunks() {
+    yield Buffer.from("1");
+    throw new CallFailedError("HandlerFailed", `no ${secret}`);
+  }
+  const headers = { accept: "text/event-stream" };
+  const response = await ask(() => ({ contentType: "application/json", chunks: chunks() }), { headers });
+  let text = "";
+  const read = async () => {
+    for await (const chunk of response.body ?? []) text += Buffer.from(chunk);
+  };
+  await expect(read()).rejects.toThrow("terminated");
+  expect(text).toMatch(/^data: 1\n\nevent: error\ndata: {.*"message":"no \*\*\*".*}\n\n$/);
+});

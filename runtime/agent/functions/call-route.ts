@@ -1,11 +1,13 @@
 /** Adapter: calls of functions over HTTP, on the port of the agent. */
 
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import { drained } from "#kube/process/drained.ts";
 import { failure } from "#kube/transport.ts";
 import type { FunctionAnswer, FunctionCall } from "./call.ts";
 import { callStatus } from "./call-status.ts";
+import { streamFormat } from "./stream-format.ts";
 
 /** Whoever takes calls. */
 export interface Callable {
@@ -19,8 +21,6 @@ const form = /^\/runs\/([A-Za-z0-9-]+)\/(call|http)(\/[^?]*)?(?:\?(.*))?$/s;
 
 /** Largest body of a call in bytes. */
 export const maxCallBytes = 1024 * 1024;
-const callIdHeader = "kruntimes-call-id";
-const failureHeader = "kruntimes-failure";
 
 /**
  * Answers one request.
@@ -52,23 +52,20 @@ async function answer(
   if (body === undefined) {
     return refuse(response, failure(413, "RequestEntityTooLarge", `a call takes at most ${maxCallBytes} bytes`));
   }
-  const { [callIdHeader]: id = "", "content-type": contentType, ...headers } = request.headers;
+  const { [callIdHeader]: id = "", "content-type": contentType } = request.headers;
   const call: FunctionCall = {
     id: String(id),
     body,
     ...(contentType !== undefined && { contentType }),
-    ...(place !== undefined && { request: { ...place, method: request.method ?? "GET", headers: plain(headers) } }),
+    ...(place !== undefined && { request: { ...place, method: request.method ?? "GET", ...handlerHeaders(request) } }),
   };
+  const statusOf = (error: unknown) => callStatus(error, (text) => callable.mask(text));
   try {
-    await send(response, await callable.call(call), request.headers.accept ?? "");
+    const given = await callable.call(call);
+    if (given.chunks === undefined) sendWhole(response, given);
+    else await sendStream(request, response, given, statusOf);
   } catch (error) {
-    if (response.headersSent)
-      response.destroy(); // the client sees that the stream broke off
-    else
-      refuse(
-        response,
-        callStatus(error, (text) => callable.mask(text)),
-      );
+    refuse(response, statusOf(error));
   }
 }
 
@@ -84,40 +81,46 @@ async function bodyOf(request: IncomingMessage): Promise<Buffer | undefined> {
   return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);
 }
 
-const plain = (headers: IncomingMessage["headers"]): Record<string, string> =>
-  Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, String(value)]));
+/** The context has separate fields for the call ID and the content type. */
+function handlerHeaders({ headers, headersDistinct }: IncomingMessage) {
+  const names = Object.keys(headers).filter((name) => name !== callIdHeader && name !== "content-type");
+  return {
+    headers: Object.fromEntries(names.map((name) => [name, String(headers[name])])),
+    multiValueHeaders: Object.fromEntries(names.map((name) => [name, headersDistinct[name] ?? []])),
+  };
+}
 
-async function send(response: ServerResponse, given: FunctionAnswer, accept: string): Promise<void> {
-  const { status = 200, headers, contentType, body, chunks } = given;
-  if (chunks === undefined) {
-    response.writeHead(status, {
-      ...headers,
-      "content-type": contentType,
-      "content-length": body?.byteLength ?? 0,
-    });
-    response.end(body);
-    return;
-  }
-  const isJson = contentType === "application/json";
-  const isEvents = isJson && accept.includes("text/event-stream");
-  const type = isEvents ? "text/event-stream" : isJson ? "application/x-ndjson" : contentType;
+function sendWhole(response: ServerResponse, { status = 200, headers, contentType, body }: FunctionAnswer): void {
+  response.writeHead(status, { ...headers, "content-type": contentType, "content-length": body?.byteLength ?? 0 });
+  response.end(body);
+}
+
+async function sendStream(
+  request: IncomingMessage,
+  response: ServerResponse,
+  given: FunctionAnswer,
+  statusOf: (error: unknown) => ApiStatus,
+): Promise<void> {
+  const format = streamFormat(given, request.headers);
   let isOpen = true;
   response.on("close", () => {
     isOpen = false;
   });
-  response.writeHead(status, { "content-type": type });
-  // Read also when the client has left already: only a reader that stops ends the handler.
-  for await (const chunk of chunks) {
-    if (!isOpen) break;
-    const piece = isEvents ? Buffer.concat([data, chunk, blankLine]) : isJson ? Buffer.concat([chunk, newline]) : chunk;
-    if (!response.write(piece)) await drained(response);
+  response.writeHead(given.status ?? 200, { ...given.headers, ...format.headers });
+  try {
+    // Read even if the client has already left: only a reader that stops ends the handler.
+    for await (const chunk of given.chunks ?? []) {
+      if (!isOpen) break;
+      if (!response.write(format.chunk(chunk))) await drained(response);
+    }
+    response.end(format.end());
+  } catch (error) {
+    response.write(format.end(statusOf(error)));
+    if (format.isFramed) response.end();
+    // Delivers what was written and leaves the response incomplete, so that the client cannot mistake it for a success.
+    else response.socket?.destroySoon();
   }
-  response.end();
 }
-
-const data = Buffer.from("data: ");
-const newline = Buffer.from("\n");
-const blankLine = Buffer.from("\n\n");
 
 function refuse(response: ServerResponse, status: ApiStatus): void {
   const body = Buffer.from(JSON.stringify(status));

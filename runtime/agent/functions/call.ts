@@ -12,7 +12,10 @@ export interface FunctionCall {
     readonly method: string;
     readonly path: string;
     readonly query: string;
+    /** One string for each name; repeated headers are combined. */
     readonly headers: Readonly<Record<string, string>>;
+    /** Every value of each header, in the order in which they were sent. */
+    readonly multiValueHeaders: Readonly<Record<string, readonly string[]>>;
   };
 }
 
@@ -21,10 +24,12 @@ export interface FunctionAnswer {
   readonly contentType: string;
   /** HTTP status and headers, where the handler sets them. */
   readonly status?: number;
-  readonly headers?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string | string[]>>;
   readonly body?: Buffer;
   /** To be read once. Whoever stops reading ends the handler. */
   readonly chunks?: AsyncGenerator<Buffer>;
+  /** The chunks are arbitrary pieces of one body. Otherwise each chunk of `application/json` is one item. */
+  readonly isRaw?: true;
 }
 
 /** Why a call has no answer. */

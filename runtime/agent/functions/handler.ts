@@ -20,7 +20,7 @@ interface Language {
   readonly interpreter: readonly string[];
   /** What follows the name of the module in the name of its file. */
   readonly endings: readonly string[];
-  /** Whether dots in the name of the module lead into folders, as in Python. */
+  /** Whether dots in the name of the module can lead into folders, as in Python. A file with dots in its name is the fallback. */
   readonly dots?: boolean;
 }
 
@@ -44,10 +44,13 @@ export async function findHandler(files: Files, directory: string, handler: stri
   }
   const found: { readonly language: Language; readonly file: string }[] = [];
   for (const language of languages) {
-    const path = language.dots ? module.replaceAll(".", "/") : module;
-    for (const ending of language.endings) {
-      const file = `${path}${ending}`;
-      if (await isFile(files, `${directory}/${file}`)) found.push({ language, file });
+    const paths = new Set(language.dots ? [module.replaceAll(".", "/"), module] : [module]);
+    for (const path of paths) {
+      if (found.at(-1)?.language === language) break;
+      for (const ending of language.endings) {
+        const file = `${path}${ending}`;
+        if (await isFile(files, `${directory}/${file}`)) found.push({ language, file });
+      }
     }
   }
   const [only, other] = found;
@@ -60,8 +63,13 @@ export async function findHandler(files: Files, directory: string, handler: stri
     throw new HandlerNotFoundError(`the source has ${names}, and ${module} could be any of them: rename all but one`);
   }
   const { program, interpreter } = only.language;
-  const args = program === "worker.py" ? [handler] : [only.file, name];
-  return { program, interpreter, args };
+  // With a workspace, a Git source is not in the working directory.
+  const args = {
+    "worker.py": [handler, directory],
+    "worker.mjs": [only.file, name, directory],
+    "worker.sh": [`${directory}/${only.file}`, name],
+  };
+  return { program, interpreter, args: args[program] };
 }
 
 async function isFile(files: Files, path: string): Promise<boolean> {

@@ -207,3 +207,43 @@ test("a stream that nobody reads holds its place no longer than a call may take"
   await made.clock.elapse(1000);
   expect(made.pool.busy).toBe(0);
 });
+
+/** Crashes the latest worker, and returns how long the pool waits before it starts another. */
+async function crash({ workers, clock }: Awaited<ReturnType<typeof pool>>): Promise<number> {
+  const started = workers.length;
+  workers.at(-1)?.close("crashed");
+  await settle();
+  let waitedMs = 0;
+  for (; workers.length === started && waitedMs < 60_000; waitedMs += 250) await clock.elapse(250);
+  return waitedMs;
+}
+
+test("a worker that keeps crashing restarts with a growing delay, until a worker survives a call", async () => {
+  const made = await pool();
+  const delays: number[] = [];
+  for (let n = 0; n < 10; n++) delays.push(await crash(made));
+  expect(delays).toEqual([0, 0, 250, 500, 1000, 2000, 4000, 8000, 10_000, 10_000]);
+  const answer = made.pool.call(call("a"));
+  await settle();
+  made.workers.at(-1)?.answer();
+  await answer;
+  await settle();
+  expect(await crash(made)).toBe(0);
+});
+
+test("calls do not shorten the delay; they time out with the reason, or are served afterwards even during a drain", async () => {
+  const made = await pool({ callMs: 200 });
+  await crash(made);
+  await crash(made);
+  made.workers.at(-1)?.close("crashed");
+  await settle();
+  const early = made.pool.call(call("early")).catch((error: Error) => error.message);
+  await made.clock.elapse(200);
+  expect(await early).toContain("keep crashing");
+  expect(made.workers).toHaveLength(3);
+  const late = reasonOf(made.pool.call(call("late")));
+  made.pool.refuse("it ends");
+  await made.clock.elapse(50);
+  made.workers[3]?.answer();
+  expect(await late).toBe("answered");
+});

@@ -1,5 +1,6 @@
 import type { Cancel, Clock, Logger } from "#kube/ports.ts";
-import { CallFailedError, type FunctionAnswer, type FunctionCall } from "./call.ts";
+import { CallFailedError, type CallFailure, type FunctionAnswer, type FunctionCall } from "./call.ts";
+import { RestartBackoff } from "./restart-backoff.ts";
 import type { Worker } from "./worker.ts";
 
 export interface PoolSettings {
@@ -50,13 +51,18 @@ export class WorkerPool {
   readonly #waiting = new Set<Waiting>();
   /** Starts and ends of workers. */
   readonly #underWay = new Set<Promise<unknown>>();
+  readonly #backoff: RestartBackoff;
   #starting = 0;
   #failedStarts = 0;
   #busy = 0;
+  /** Why new calls are rejected. */
+  #refusal: string | undefined;
+  /** Why no worker may run any more. During a drain, workers still start for the calls that wait. */
   #closed: string | undefined;
 
   constructor(deps: PoolDeps) {
     this.#deps = deps;
+    this.#backoff = new RestartBackoff(deps.clock, () => this.#replace());
   }
 
   /** Calls that were accepted and are not over. */
@@ -82,7 +88,7 @@ export class WorkerPool {
    * @throws CallFailedError
    */
   async call(call: FunctionCall): Promise<FunctionAnswer> {
-    if (this.#closed !== undefined) throw new CallFailedError("Finalizing", this.#closed);
+    if (this.#refusal !== undefined) throw new CallFailedError("Finalizing", this.#refusal);
     const { callMs, queueSize, parallelism } = this.#deps.settings;
     if (this.#busy >= parallelism + queueSize) {
       const message = `${parallelism} calls are at work and ${queueSize} wait; try again in a moment`;
@@ -93,9 +99,11 @@ export class WorkerPool {
     late.promise.catch(() => {}); // the call may be over
     let taken: StartedWorker | undefined;
     const cancelTimer = this.#deps.clock.after(callMs, () => {
-      const message = `there was no answer within ${callMs} ms`;
+      const why =
+        taken === undefined && this.#backoff.isWaiting ? ", because the workers keep crashing; see the log" : "";
+      const message = `there was no answer within ${callMs} ms${why}`;
       late.reject(new CallFailedError("CallTimeout", message));
-      if (taken !== undefined) this.#discard(taken, message);
+      if (taken !== undefined) this.#discard(taken, message, "CallTimeout");
     });
     try {
       taken = await this.#worker(late.promise);
@@ -105,19 +113,21 @@ export class WorkerPool {
     } catch (error) {
       cancelTimer();
       this.#count(-1);
-      if (taken !== undefined) this.#giveBack(taken);
+      if (taken !== undefined) this.#finishCall(taken);
       throw error;
     }
   }
 
   /** Takes no new calls. */
   refuse(reason: string): void {
-    this.#closed ??= reason;
+    this.#refusal ??= reason;
   }
 
   /** Sends all workers away; calls under way fail. */
   close(reason: string): void {
     this.refuse(reason);
+    this.#closed ??= reason;
+    this.#backoff.cancel();
     for (const { worker } of this.#all) worker.close(reason);
     for (const { fail } of this.#waiting) fail(new CallFailedError("Finalizing", reason));
     this.#waiting.clear();
@@ -144,7 +154,7 @@ export class WorkerPool {
       isReleased = true;
       cancelTimer();
       this.#count(-1);
-      this.#giveBack(taken);
+      this.#finishCall(taken);
     };
     void free.then(release);
     late.catch(release);
@@ -171,6 +181,7 @@ export class WorkerPool {
   #grow(): void {
     while (
       this.#closed === undefined &&
+      !this.#backoff.isWaiting &&
       this.#starting < this.#waiting.size &&
       this.size < this.#deps.settings.parallelism
     ) {
@@ -185,6 +196,7 @@ export class WorkerPool {
       this.#deps.logger.info("a worker of a function did not start", { error });
       if (++this.#failedStarts < startsBeforeGivingUp) return this.#grow();
       this.#failedStarts = 0;
+      this.#recordCrash();
       const cause = error instanceof Error ? error : new Error(String(error));
       for (const { fail } of this.#waiting) fail(cause);
       this.#waiting.clear();
@@ -206,9 +218,30 @@ export class WorkerPool {
     const one = started;
     this.#all.add(one);
     this.#failedStarts = 0;
-    void one.worker.gone.then((reason) => this.#discard(one, reason));
+    void one.worker.gone.then((reason) => {
+      if (this.#all.has(one)) this.#recordCrash();
+      this.#discard(one, reason);
+    });
     if (this.#closed !== undefined) one.worker.close(this.#closed);
     return one;
+  }
+
+  #recordCrash(): void {
+    if (this.#closed !== undefined) return;
+    const delayMs = this.#backoff.recordCrash();
+    if (delayMs > 0)
+      this.#deps.logger.warn("the workers of a function keep crashing; delaying the next start", { delayMs });
+  }
+
+  #finishCall(one: StartedWorker): void {
+    if (!one.worker.isGone) this.#backoff.reset();
+    this.#giveBack(one);
+  }
+
+  /** Starts workers for the calls that wait, or one so that the next call finds it warm. */
+  #replace(): void {
+    if (this.size === 0 && this.#refusal === undefined && !this.#backoff.isWaiting) void this.#add();
+    this.#grow();
   }
 
   /** Takes back a worker after a call, or replaces it. */
@@ -229,18 +262,17 @@ export class WorkerPool {
     next.give(one);
   }
 
-  /** Ends a worker. The next is started at once, so that the next call finds it warm. */
-  #discard(one: StartedWorker, reason: string): void {
+  /** Ends a worker and replaces it. */
+  #discard(one: StartedWorker, reason: string, failure?: CallFailure): void {
     if (!this.#all.delete(one)) return;
     const at = this.#idle.indexOf(one);
     if (at >= 0) this.#idle.splice(at, 1);
-    one.worker.close(reason);
+    one.worker.close(reason, failure);
     this.#track(one.end()).then(
       () => {
         if (this.#closed !== undefined) return;
         this.#deps.logger.info("a worker of a function is replaced", { reason });
-        if (this.size === 0) void this.#add();
-        else this.#grow();
+        this.#replace();
       },
       (error: unknown) => this.#deps.logger.warn("a worker of a function may still run", { error }),
     );

@@ -317,3 +317,158 @@ test.each([
     });
   },
 );
+
+const octets = "application/octet-stream";
+const plainText = "text/plain; charset=utf-8";
+const evaluating = `import { Readable } from "node:stream";
+const abc = new TextEncoder().encode("abc");
+export const handle = (event, context) => eval("(" + event + ")");`;
+
+/** One worker that evaluates each expression, because starting a process for each would be slow. */
+function evaluator(start: () => Promise<Worker>) {
+  let worker: Promise<Worker> | undefined;
+  return async (expression: string) => {
+    worker ??= loaded(start());
+    return call(await worker, expression, "text/plain");
+  };
+}
+const inNode = evaluator(() => node(evaluating));
+const inPython = evaluator(() =>
+  python("import io\ndef handle(event, context): return eval(event, {'io': io, 'context': context})"),
+);
+
+test.each([
+  ["abc.buffer.slice(0, 3)", { contentType: octets, text: "abc" }],
+  ["new DataView(abc.buffer, 1, 2)", { contentType: octets, text: "bc" }],
+  ["Uint16Array.of(0x6161)", { contentType: octets, text: "aa" }],
+  ["new Blob([abc], { type: 'image/png' })", { contentType: "image/png", text: "abc" }],
+  ["new Blob([abc]).stream()", { contentType: octets, text: ["abc"] }],
+  ["Readable.from(['a', abc])", { contentType: plainText, text: ["a", "abc"] }],
+  ["Readable.from([{ n: 1 }, 'a'])", { ...json, isRaw: false, text: ['{"n":1}', '"a"'] }],
+  ["Readable.from([])", { contentType: plainText, text: [] }],
+  ["Readable.from(['x'.repeat(100001)])", { text: ["x".repeat(100_000), "x"] }],
+  ["{ async *[Symbol.asyncIterator]() { yield 1; } }", { ...json, text: ["1"] }],
+  ["new Map([['a', new Set([1])], ['b', Float32Array.of(0.5)]])", { text: '{"a":[1],"b":[0.5]}' }],
+  [
+    "{ a: {}, at: new Date(0), error: new Error('no') }",
+    { text: '{"a":{},"at":"1970-01-01T00:00:00.000Z","error":{"name":"Error","message":"no"}}' },
+  ],
+  ["new context.Response(abc.buffer.slice(0, 3), { status: 201 })", { status: 201, text: "abc" }],
+  [
+    "new context.Response('é', { contentType: 'text/html; charset=latin1' })",
+    { contentType: "text/html; charset=utf-8", text: "é" },
+  ],
+  [
+    "new context.Response(Readable.from(['[', ']']), { status: 201, contentType: 'application/json' })",
+    { ...json, status: 201, isRaw: true, text: ["[", "]"] },
+  ],
+  ["Response.json({ a: 1 })", { ...json, text: '{"a":1}' }],
+  ["new Response(ReadableStream.from([abc, abc, abc]), { status: 201 })", { status: 201, text: ["abc", "abc", "abc"] }],
+])("Node: the value %s arrives", async (expression, answer) => {
+  expect({ isRaw: false, ...(await inNode(expression)) }).toMatchObject(answer);
+});
+
+test.each([
+  ["bytearray(b'abc')", { contentType: octets, text: "abc" }],
+  ["memoryview(b'abc')[1:]", { contentType: octets, text: "bc" }],
+  ["io.BytesIO(b'a\\nb')", { contentType: octets, text: ["a\nb"] }],
+  ["io.StringIO('é')", { contentType: plainText, text: ["é"] }],
+  ["map(str, [1])", { ...json, text: ['"1"'] }],
+  ["iter([b'x' * 100001])", { text: ["x".repeat(100_000), "x"] }],
+  [
+    "context.response(iter(['a', 'b']), 201, content_type='text/csv')",
+    { status: 201, contentType: "text/csv", text: ["a", "b"] },
+  ],
+  [
+    "context.response('é', content_type='text/html; charset=latin1')",
+    { contentType: "text/html; charset=utf-8", text: "é" },
+  ],
+])("Python: the value %s arrives", async (expression, answer) => {
+  expect(await inPython(expression)).toMatchObject(answer);
+});
+
+test.each([
+  ["{ file: abc.buffer }", 'the ArrayBuffer in the field "file"', inNode],
+  ["{ later: Promise.resolve(1) }", 'the Promise in the field "later"', inNode],
+  ["{ body: Readable.from([]) }", 'the Readable in the field "body"', inNode],
+  ["new Map([[{}, 1]])", "the Map cannot be sent", inNode],
+  ["[1, abc].values()", "cannot mix", inNode],
+  ["new context.Response(Readable.from([1]), { status: 42 })", "status 42", inNode],
+  ["new context.Response(1, { headers: { a: {} } })", 'an object in the header "a"', inNode],
+  ["iter([1, b'a'])", "cannot mix", inPython],
+  ["{'a': b'a'}", "bytes is not JSON serializable", inPython],
+])("the value %s is rejected, and the worker takes the next call", async (expression, why, evaluate) => {
+  expect(await failure(evaluate(expression))).toMatchObject({
+    reason: "HandlerFailed",
+    message: expect.stringContaining(why),
+  });
+  expect((await evaluate("1")).text).toBe("1");
+});
+
+test.each([
+  ["new context.Response(1, { headers: { 'Set-Cookie': ['a=1', 'b=2'], 'X-Accel-Redirect': '/a' } })", inNode],
+  ["new context.Response(1, { headers: [['set-cookie', 'a=1'], ['Set-Cookie', 'b=2']] })", inNode],
+  ["new Response(null, { headers: [['set-cookie', 'a=1'], ['set-cookie', 'b=2']] })", inNode],
+  ["context.response(headers={'Set-Cookie': ['a=1', 'b=2'], 'x-unset': None})", inPython],
+  ["context.response(headers=[('set-cookie', 'a=1'), (b'Set-Cookie', b'b=2')])", inPython],
+])("%s keeps both values of the header", async (expression, evaluate) => {
+  expect((await evaluate(expression)).headers).toEqual({ "set-cookie": ["a=1", "b=2"] });
+});
+
+test.each([
+  ["{ code: 42, message: 'no luck' }", "{ code: 42, message: 'no luck' }", /no luck/],
+  ["Object.create(null)", "[Object: null prototype] {}", /null prototype/],
+  ["'a string'", "a string", /a string/],
+  ["undefined", "undefined", /undefined/],
+  [
+    "new Error('outer', { cause: new RangeError('inner', { cause: { code: 7 } }) })",
+    "Error: outer",
+    /Caused by: RangeError: inner.*Caused by: { code: 7 }/s,
+  ],
+  ["new AggregateError([new Error('one'), new Error('two')], 'all')", "AggregateError: all", /one.*two/s],
+  ["((error) => Object.assign(error, { cause: error }))(new Error('loop'))", "Error: loop", /Caused by: Error: loop$/],
+])("Node: throwing %s is reported", async (thrown, message, trace) => {
+  const error = await failure(inNode(`Promise.reject(${thrown})`));
+  expect(error).toMatchObject({ reason: "HandlerFailed", message, trace: expect.stringMatching(trace) });
+  expect(error.trace).not.toContain("worker.mjs");
+});
+
+test.each([
+  ["Promise.reject(new Error('€'.repeat(LENGTH)))", inNode],
+  ["(_ for _ in ()).throw(ValueError('€' * LENGTH))", inPython],
+])("the error of %s reaches the agent whole or not at all", async (expression, evaluate) => {
+  const messageFor = async (length: number) =>
+    (await failure(evaluate(expression.replace("LENGTH", String(length))))).message;
+  expect(await messageFor(30_000)).toContain("€".repeat(30_000));
+  expect(await messageFor(40_000)).toBe("the error is too large to send; see the log");
+});
+
+test("Python: the trace has chained exceptions, and a cancelled task fails only its call", async () => {
+  const worker = await loaded(
+    python(`import asyncio
+async def handle(event):
+  if event: raise asyncio.CancelledError()
+  try: {}["inner"]
+  except KeyError as error: raise RuntimeError("outer") from error`),
+  );
+  expect(await failure(call(worker, "1"))).toMatchObject({ reason: "HandlerFailed", message: "CancelledError" });
+  const { trace } = await failure(call(worker));
+  expect(trace).toMatch(/KeyError: 'inner'.*direct cause.*RuntimeError: outer/s);
+  expect(trace).not.toMatch(/worker\.py|base_events/);
+});
+
+test.each([
+  "pair = asyncio.get_event_loop().run_until_complete(connect())",
+  "loop = asyncio.new_event_loop(); asyncio.set_event_loop(loop); pair = loop.run_until_complete(connect())",
+  "pair = asyncio.run(connect())",
+])("Python: a connection opened at import time by `%s` works in calls", async (line) => {
+  const worker = await loaded(
+    python(`import asyncio, socket
+async def connect(): return [await asyncio.open_connection(sock=end) for end in socket.socketpair()]
+${line}
+async def handle():
+  pair[0][1].write(b"a")
+  return await pair[1][0].read(1)`),
+  );
+  expect([(await call(worker)).text, (await call(worker)).text]).toEqual(["a", "a"]);
+});

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { CallFailedError, type FunctionAnswer, type FunctionCall } from "./call.ts";
+import { CallFailedError, type CallFailure, type FunctionAnswer, type FunctionCall } from "./call.ts";
 import type { Worker, WorkerConnection } from "./worker.ts";
 
 export interface ShellLinkDeps {
@@ -50,12 +50,12 @@ export class ShellLink implements Worker {
     this.#renew();
   }
 
-  close(reason: string): void {
+  close(reason: string, failure: CallFailure = "WorkerLost"): void {
     if (this.#isGone) return;
     this.#isGone = true;
     this.#deps.connection.destroy();
     this.#gone.resolve(reason);
-    this.#arrived.reject(new CallFailedError("WorkerLost", reason));
+    this.#arrived.reject(new CallFailedError(failure, reason));
   }
 
   async ready(): Promise<void> {

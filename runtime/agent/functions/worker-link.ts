@@ -1,9 +1,9 @@
 import { encodeFrame, type Frame, FrameReader } from "#runtime/link/frames.ts";
 import { answerHead } from "./answer-head.ts";
-import { CallFailedError, type FunctionAnswer, type FunctionCall } from "./call.ts";
+import { CallFailedError, type CallFailure, type FunctionAnswer, type FunctionCall } from "./call.ts";
+import { utf8Body } from "./request-body.ts";
 import type { Worker, WorkerConnection } from "./worker.ts";
 
-const jsonType = "application/json";
 const bytesType = "application/octet-stream";
 
 /**
@@ -15,7 +15,8 @@ export class WorkerLink implements Worker {
   readonly #reader: FrameReader;
   readonly #maxAnswerBytes: number;
   readonly #gone = Promise.withResolvers<string>();
-  #isGone = false;
+  /** Set when the worker is gone. */
+  #loss: CallFailedError | undefined;
   /** Messages that nobody has taken yet: the worker never has more than one under way. */
   #frame: Frame | undefined;
   #waiting: PromiseWithResolvers<Frame> | undefined;
@@ -33,7 +34,7 @@ export class WorkerLink implements Worker {
   }
 
   get isGone(): boolean {
-    return this.#isGone;
+    return this.#loss !== undefined;
   }
 
   get calls(): number {
@@ -60,12 +61,12 @@ export class WorkerLink implements Worker {
     }
   }
 
-  close(reason: string): void {
-    if (this.#isGone) return;
-    this.#isGone = true;
+  close(reason: string, failure: CallFailure = "WorkerLost"): void {
+    if (this.isGone) return;
+    this.#loss = new CallFailedError(failure, reason);
     this.#connection.destroy();
     this.#gone.resolve(reason);
-    this.#waiting?.reject(new CallFailedError("WorkerLost", reason));
+    this.#waiting?.reject(this.#loss);
   }
 
   /** Who it is, by its first message. */
@@ -75,14 +76,14 @@ export class WorkerLink implements Worker {
   }
 
   async ready(): Promise<void> {
-    const { head } = await this.#next();
-    if (head.type === "ready") return;
-    throw this.#failureOf(head);
+    const frame = await this.#next();
+    if (frame.head.type !== "ready") throw this.#failureOf(frame);
   }
 
   async call(call: FunctionCall): Promise<{ readonly answer: FunctionAnswer; readonly free: Promise<void> }> {
+    const body = utf8Body(call);
+    const { body: _, ...head } = call;
     this.#calls++;
-    const { body, ...head } = call;
     this.#connection.write(encodeFrame({ type: "call", ...head }, body));
     const first = await this.#next();
     this.#note(first);
@@ -90,14 +91,24 @@ export class WorkerLink implements Worker {
     switch (first.head.type) {
       case "answer":
         return { answer: { ...answerHead(first.head, contentType), body: first.body }, free: Promise.resolve() };
-      case "chunk": {
-        const free = Promise.withResolvers<void>();
-        return { answer: { contentType, chunks: this.#chunks(first, free.resolve) }, free: free.promise };
-      }
-      case "end": // yielded nothing
-        return { answer: { contentType: jsonType, chunks: this.#chunks(first, () => {}) }, free: Promise.resolve() };
+      case "chunk":
+      case "end": // the stream is empty
+        return this.#stream(first, contentType);
       default:
-        throw this.#failureOf(first.head);
+        throw this.#failureOf(first);
+    }
+  }
+
+  async #stream(first: Frame, contentType: string): ReturnType<Worker["call"]> {
+    const hasItems = first.head.type === "chunk";
+    try {
+      const head = { ...answerHead(first.head, contentType), ...(first.head.raw === true && { isRaw: true as const }) };
+      const free = Promise.withResolvers<void>();
+      if (!hasItems) free.resolve();
+      return { answer: { ...head, chunks: this.#chunks(first, free.resolve) }, free: free.promise };
+    } catch (error) {
+      if (hasItems) await this.#stop();
+      throw error;
     }
   }
 
@@ -111,9 +122,9 @@ export class WorkerLink implements Worker {
         frame = await this.#next();
       }
       this.#note(frame);
-      if (frame.head.type !== "end") throw this.#failureOf(frame.head);
+      if (frame.head.type !== "end") throw this.#failureOf(frame);
     } finally {
-      if (frame.head.type === "chunk" && !this.#isGone) await this.#stop();
+      if (frame.head.type === "chunk" && !this.isGone) await this.#stop();
       free();
     }
   }
@@ -129,7 +140,7 @@ export class WorkerLink implements Worker {
       this.#frame = undefined;
       return Promise.resolve(frame);
     }
-    if (this.#isGone) return this.gone.then((reason) => Promise.reject(new CallFailedError("WorkerLost", reason)));
+    if (this.#loss !== undefined) return Promise.reject(this.#loss);
     this.#waiting = Promise.withResolvers();
     return this.#waiting.promise;
   }
@@ -138,19 +149,21 @@ export class WorkerLink implements Worker {
     if (typeof head.memory === "number" && head.memory > this.#memoryBytes) this.#memoryBytes = head.memory;
   }
 
-  #failureOf(head: Frame["head"]): CallFailedError {
+  #failureOf({ head, body }: Frame): CallFailedError {
     if (head.type !== "error") {
       this.close("the worker broke the protocol: an answer that makes no sense");
       return new CallFailedError("WorkerLost", "the worker broke the protocol");
     }
-    const message = textIn(head, "message") ?? "the handler failed";
+    // The body holds the message and then the trace. Workers never shorten them, so that Secrets can still be recognized.
+    const traceAt = typeof head.messageBytes === "number" ? head.messageBytes : body.byteLength;
+    const message = body.toString("utf8", 0, traceAt) || "the handler failed";
     switch (head.reason) {
       case "InvalidInput":
         return new CallFailedError("InvalidInput", message);
       case "AnswerTooLarge":
         return new CallFailedError("AnswerTooLarge", `${message}; the limit is ${this.#maxAnswerBytes} bytes`);
       default:
-        return new CallFailedError("HandlerFailed", message, textIn(head, "trace"));
+        return new CallFailedError("HandlerFailed", message, body.toString("utf8", traceAt) || undefined);
     }
   }
 }

@@ -1,4 +1,4 @@
-import type { FunctionAnswer, FunctionCall } from "./call.ts";
+import type { CallFailure, FunctionAnswer, FunctionCall } from "./call.ts";
 
 /** A process that has the handler loaded. */
 export interface Worker {
@@ -20,8 +20,8 @@ export interface Worker {
   readonly isGone: boolean;
   /** Resolves when the process has left, with the reason. */
   readonly gone: Promise<string>;
-  /** Sends it away; a call under way fails. */
-  close(reason: string): void;
+  /** Sends it away; a call under way fails with `failure`, by default WorkerLost. */
+  close(reason: string, failure?: CallFailure): void;
 }
 
 /** The way to the process: a socket, or its standard input. */

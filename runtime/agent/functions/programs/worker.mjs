@@ -1,24 +1,32 @@
 /**
  * Loads one handler and calls it for each message that comes; see worker-link.ts for the other side.
  *
- * Usage: worker.mjs SOCKET FILE FUNCTION, with the name and secret of the worker in KRUNTIME_WORKER.
+ * Usage: worker.mjs SOCKET FILE FUNCTION [DIRECTORY], with the name and secret of the worker in KRUNTIME_WORKER.
  */
 import { once } from "node:events";
 import { connect } from "node:net";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { inspect, types } from "node:util";
 
 /** An answer with its own HTTP status and headers. */
 class Response {
   constructor(body = null, { status = 200, headers = {}, contentType } = {}) {
     this.body = body;
     this.status = status;
-    this.headers = Symbol.iterator in headers ? Object.fromEntries(headers) : headers;
+    this.headers = Symbol.iterator in headers ? groupHeaders(headers) : headers;
     this.contentType = contentType ?? Object.entries(this.headers).find(([name]) => /^content-type$/i.test(name))?.[1];
   }
 }
 
-const [path = "", file = "", name = ""] = process.argv.slice(2);
+/** Turns pairs into an object. A name that is repeated, such as Set-Cookie, gets a list of values. */
+function groupHeaders(pairs) {
+  const headers = new Map();
+  for (const [name, value] of pairs) headers.set(name, headers.has(name) ? [headers.get(name), value].flat() : value);
+  return Object.fromEntries(headers);
+}
+
+const [path = "", file = "", name = "", directory = ""] = process.argv.slice(2);
 const worker = JSON.parse(process.env.KRUNTIME_WORKER ?? "{}");
 delete process.env.KRUNTIME_WORKER;
 process.argv.length = 2;
@@ -55,30 +63,101 @@ socket.on("data", (chunk) => {
 
 const memory = () => process.resourceUsage().maxRSS * 1024;
 
-/** Bytes go as they are, everything else as JSON. */
-function encode(value) {
-  if (value instanceof Uint8Array) return ["application/octet-stream", value];
-  const text = JSON.stringify(value ?? null);
-  if (text === undefined) throw new TypeError(`a ${typeof value} cannot be sent as JSON`);
-  return ["application/json", Buffer.from(text)];
+const jsonType = "application/json";
+const bytesType = "application/octet-stream";
+
+/** Compares tags instead of classes, because naming the global Response would load all of fetch into each worker. */
+const tagOf = (value) => Object.prototype.toString.call(value).slice(8, -1);
+const isBlob = (value) => ["Blob", "File"].includes(tagOf(value));
+const isReadable = (value) => typeof value?.pipe === "function" || typeof value?.getReader === "function";
+const isStream = (value) =>
+  typeof value?.[Symbol.asyncIterator] === "function" ||
+  (typeof value?.next === "function" && typeof value[Symbol.iterator] === "function");
+
+function bytesOf(value) {
+  if (ArrayBuffer.isView(value)) return Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+  return types.isAnyArrayBuffer(value) ? Buffer.from(value) : undefined;
 }
 
-function decode(contentType = "application/json", body) {
+/** Converts or rejects the values that JSON.stringify would silently write as {}. */
+function replacer(key, value) {
+  if (typeof value !== "object" || value === null || types.isBoxedPrimitive(value)) return value;
+  if (types.isSet(value) || types.isTypedArray(value)) return [...value];
+  if (types.isMap(value) && [...value.keys()].every((one) => Object(one) !== one)) return Object.fromEntries(value);
+  const isOpaque = !["Object", "Array"].includes(tagOf(value)) && Object.keys(value).length === 0;
+  if (isOpaque && isError(value)) return { name: value.name, message: value.message };
+  if (!isOpaque && !isStream(value)) return value;
+  const place = key === "" ? "" : ` in the field ${JSON.stringify(key)}`;
+  throw new TypeError(
+    `the ${value.constructor?.name ?? tagOf(value)}${place} cannot be sent as JSON; convert it first`,
+  );
+}
+
+function jsonOf(value) {
+  const text = JSON.stringify(value ?? null);
+  if (text === undefined) throw new TypeError(`a ${typeof value} cannot be sent as JSON`);
+  // A replacer is several times slower, so it runs only if the text shows that a value may have been lost.
+  return Buffer.from(text.includes("{}") || text.includes('{"0":') ? JSON.stringify(value, replacer) : text);
+}
+
+/** Encodes a body or one piece of a stream. Strings are sent as text if `textType` is given, and as JSON otherwise. */
+async function encode(value, textType) {
+  if (isBlob(value))
+    return { contentType: value.type || bytesType, data: bytesOf(await value.arrayBuffer()), raw: true };
+  const bytes = bytesOf(value);
+  if (bytes !== undefined) return { contentType: bytesType, data: bytes, raw: true };
+  if (typeof value !== "string" || textType === undefined)
+    return { contentType: jsonType, data: jsonOf(value), raw: false };
+  const contentType = textType.replace(/(;\s*charset=)(?!"?utf-8)[^;]*/i, "$1utf-8");
+  return { contentType, data: Buffer.from(value), raw: true, isText: true };
+}
+
+/** The agent has already converted text and JSON to UTF-8. */
+function decode(contentType = jsonType, body) {
   const kind = contentType.split(";")[0].trim().toLowerCase();
-  if (kind === "application/json" || kind.endsWith("+json")) {
+  if (kind === jsonType || kind.endsWith("+json")) {
     return body.length === 0 ? null : JSON.parse(body.toString("utf8").replace(/^\uFEFF/, ""));
   }
   return kind.startsWith("text/") ? body.toString("utf8") : Buffer.from(body);
 }
 
-function fail(reason, message, trace) {
+/** Reports a failure. The text is sent whole or not at all, because the agent cannot mask a Secret that is cut in two. */
+function fail(reason, message, trace = "") {
   if (trace) console.error(trace);
-  const error = { type: "error", reason, message: message.slice(0, 4000), memory: memory() };
-  send(trace ? { ...error, trace: trace.slice(0, 8000) } : error);
+  const fits = (text) => Buffer.byteLength(text) <= worker.maxAnswerBytes;
+  const shown = fits(message) ? message : "the error is too large to send; see the log";
+  const head = { type: "error", reason, messageBytes: Buffer.byteLength(shown), memory: memory() };
+  send(head, Buffer.from(fits(shown + trace) ? shown + trace : shown));
 }
 
-const describe = (error) => (error instanceof Error ? `${error.name}: ${error.message}` : String(error));
-const traceOf = (error) => (error instanceof Error ? (error.stack ?? "") : "");
+const isError = (value) => value instanceof Error || types.isNativeError(value);
+
+/** One line about anything that can be thrown. An error's other properties are left out, because they often hold credentials. */
+function describe(thrown) {
+  const show = (value) =>
+    typeof value === "string" ? value : inspect(value, { breakLength: Infinity, compact: true, maxStringLength: null });
+  try {
+    return isError(thrown) ? `${thrown.name}: ${show(thrown.message)}` : show(thrown);
+  } catch {
+    return "the handler threw a value that cannot be printed";
+  }
+}
+
+/** The stack of an error without the frames of this file, followed by its causes. */
+function traceOf(thrown, seen = new Set()) {
+  if (!isError(thrown) || seen.has(thrown)) return describe(thrown);
+  seen.add(thrown);
+  const stack = typeof thrown.stack === "string" ? thrown.stack : describe(thrown);
+  const own = stack.split("\n").filter((line) => !(/^\s+at /.test(line) && line.includes(import.meta.url)));
+  const causes = [
+    thrown.cause,
+    thrown.error,
+    thrown.suppressed,
+    ...(Array.isArray(thrown.errors) ? thrown.errors : []),
+  ];
+  const traces = causes.filter((cause) => cause !== undefined).map((cause) => `Caused by: ${traceOf(cause, seen)}`);
+  return [...own, ...traces].join("\n");
+}
 
 class TooLarge extends Error {}
 
@@ -96,66 +175,91 @@ async function call(handler, head, body) {
     return;
   }
   try {
-    const { id: callId, contentType, request = {} } = head;
-    let result = handler(event, {
-      method: "POST",
-      path: "/",
-      query: "",
-      headers: {},
-      ...request,
-      callId,
-      contentType,
-      Response,
-    });
-    if (typeof result?.then === "function") result = await result;
-    // By its tag: to name the global would load all of fetch into each worker.
-    if (result?.[Symbol.toStringTag] === "Response") result = await fromFetch(result);
-    const isStream = typeof result === "object" && result !== null && typeof result.next === "function";
-    if (isStream && (result[Symbol.asyncIterator] || result[Symbol.iterator])) {
-      await stream(result);
-      return;
+    const { id: callId, contentType, request } = head;
+    const defaults = { method: "POST", path: "/", query: "", headers: {}, multiValueHeaders: {} };
+    const response = await toResponse(await handler(event, { ...defaults, ...request, callId, contentType, Response }));
+    if (isStream(response.body)) await stream(response);
+    else {
+      const encoded = await encode(response.body, response.contentType);
+      send({ type: "answer", ...headOf(response, encoded), memory: memory() }, checked(encoded.data));
     }
-    if (!(result instanceof Response)) {
-      const [type, data] = encode(result);
-      send({ type: "answer", contentType: type, memory: memory() }, checked(data));
-      return;
-    }
-    const { status, headers } = result;
-    const isText = typeof result.body === "string" && result.contentType !== undefined;
-    const [type, data] = isText ? [result.contentType, Buffer.from(result.body)] : encode(result.body);
-    const answer = { type: "answer", contentType: result.contentType ?? type, status, headers, memory: memory() };
-    send(answer, checked(data));
   } catch (error) {
     if (error instanceof TooLarge) fail("AnswerTooLarge", error.message);
     else fail("HandlerFailed", describe(error), traceOf(error));
   }
 }
 
-async function fromFetch(response) {
-  const own = new Response(Buffer.from(await response.arrayBuffer()), response);
-  // What was fetched is decoded already.
-  if (response.url !== "") delete own.headers["content-encoding"];
-  return own;
+const headOf = ({ status, headers, contentType }, encoded) => ({
+  status,
+  headers,
+  contentType: encoded.isText ? encoded.contentType : (contentType ?? encoded.contentType),
+});
+
+async function toResponse(result) {
+  if (result instanceof Response) return result;
+  if (tagOf(result) !== "Response") return { body: result };
+  const response = new Response(await bodyOfFetch(result.body), result);
+  // fetch has already decompressed the body.
+  if (result.url !== "") delete response.headers["content-encoding"];
+  return response;
 }
 
-async function stream(items) {
-  for await (const item of items) {
-    const [contentType, data] = encode(item);
-    send({ type: "chunk", contentType }, checked(data));
-    const whenCalled = take;
-    const wish = new Promise((answered) => {
-      take = answered;
-    });
-    const { type } = await wish;
-    take = whenCalled;
-    if (type === "stop") break;
+/** The body of every fetch Response is a stream. If all of it is there at once, it is sent whole, with a Content-Length. */
+async function bodyOfFetch(body) {
+  if (body === null) return Buffer.alloc(0);
+  const chunks = body[Symbol.asyncIterator]();
+  const first = await chunks.next();
+  if (first.done) return Buffer.alloc(0);
+  const second = chunks.next();
+  const soon = await Promise.race([second, new Promise((later) => setImmediate(later))]);
+  if (soon?.done) return first.value;
+  const read = [first, second];
+  // Not awaited: the stream is cancelled only after the pending read, which may never finish.
+  const cancel = () => void chunks.return().catch(() => {});
+  const rest = { next: () => read.shift() ?? chunks.next(), return: () => cancel() ?? { done: true } };
+  return { [Symbol.asyncIterator]: () => rest };
+}
+
+/** Sends one chunk, and returns whether the caller wants another. */
+async function sendChunk(head, data) {
+  send({ type: "chunk", ...head }, data);
+  const whenCalled = take;
+  const { type } = await new Promise((answered) => {
+    take = answered;
+  });
+  take = whenCalled;
+  return type !== "stop";
+}
+
+/** The first item decides whether the stream is a sequence of JSON values, or one body in pieces of bytes and text. */
+async function stream(response) {
+  const textType = response.contentType ?? (isReadable(response.body) ? "text/plain; charset=utf-8" : undefined);
+  let raw;
+  for await (const item of response.body) {
+    const encoded = await encode(item, raw === false ? undefined : (textType ?? (raw ? bytesType : undefined)));
+    const isFirst = raw === undefined;
+    raw ??= encoded.raw;
+    if (encoded.raw !== raw) throw new TypeError("a stream cannot mix JSON values with bytes or text");
+    const head = isFirst ? { ...headOf(response, encoded), raw, ...(!raw && { contentType: jsonType }) } : {};
+    if (!(await sendItem(head, raw ? encoded.data : checked(encoded.data)))) break;
   }
-  send({ type: "end", memory: memory() });
+  const { status, headers } = response;
+  const empty = { status, headers, contentType: textType ?? jsonType, raw: textType !== undefined };
+  send({ type: "end", ...(raw === undefined && empty), memory: memory() });
+}
+
+/** Splits bytes and text that do not fit into one chunk. */
+async function sendItem(head, data) {
+  const limit = worker.maxAnswerBytes;
+  for (let at = 0; at === 0 || at < data.length; at += limit) {
+    if (!(await sendChunk(head, data.subarray(at, at + limit)))) return false;
+  }
+  return true;
 }
 
 send({ type: "hello", worker: worker.name, secret: worker.secret });
 try {
-  const module = await import(pathToFileURL(resolve(file)).href);
+  const module = await import(pathToFileURL(resolve(directory, file)).href);
   const handler = module[name] ?? module.default?.[name];
   if (typeof handler !== "function") throw new TypeError(`${file} exports no function ${JSON.stringify(name)}`);
   take = (head, body) => void call(handler, head, body);

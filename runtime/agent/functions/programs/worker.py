@@ -1,20 +1,29 @@
 """Loads one handler and calls it for each message that comes; see worker-link.ts for the other side.
 
-Usage: worker.py SOCKET MODULE.FUNCTION, with the name and secret of the worker in KRUNTIME_WORKER.
+Usage: worker.py SOCKET MODULE.FUNCTION [DIRECTORY], with the name and secret of the worker in KRUNTIME_WORKER.
 """
 
 import asyncio
-import importlib
+import importlib.machinery
+import importlib.util
 import inspect
+import io
 import json
 import os
+import re
 import resource
 import socket
 import struct
 import sys
+import threading
 import traceback
+from collections.abc import AsyncIterable, Iterator
 
 lengths = struct.Struct(">II")
+JSON = "application/json"
+BYTES = "application/octet-stream"
+# CancelledError is not an Exception, but a handler that awaits a cancelled task has only failed one call.
+FAILURES = (Exception, asyncio.CancelledError)
 
 
 class Connection:
@@ -45,8 +54,39 @@ class Response:
     def __init__(self, body=None, status=200, headers=None, content_type=None):
         self.body = body
         self.status = status
-        self.headers = {str(name).lower(): value for name, value in (headers or {}).items()}
+        self.headers = group_headers(headers or {})
         self.content_type = content_type or self.headers.get("content-type")
+
+
+def group_headers(headers):
+    """Takes a mapping or pairs. A name that is repeated, such as Set-Cookie, gets a list of values."""
+    # The items() of httpx's headers joins repeated values.
+    pairs = getattr(headers, "multi_items", None) or getattr(headers, "items", None) or (lambda: headers)
+    grouped = {}
+    for name, value in pairs():
+        name = header_text(name).lower()
+        grouped[name] = as_list(grouped[name]) + as_list(value) if name in grouped else value
+    return grouped
+
+
+def as_list(value):
+    return list(value) if isinstance(value, (list, tuple, set)) else [value]
+
+
+def header_text(value):
+    return value.decode("latin-1") if isinstance(value, bytes) else str(value)
+
+
+def head_of(response, content_type):
+    head = {"contentType": content_type}
+    if response.status is not None:
+        head["status"] = response.status
+    if response.headers:
+        head["headers"] = {
+            str(name): [header_text(one) for one in as_list(value) if one is not None]
+            for name, value in response.headers.items()
+        }
+    return head
 
 
 class TooLarge(Exception):
@@ -66,30 +106,115 @@ class Context:
         self.path = request.get("path", "/")
         self.query = request.get("query", "")
         self.headers = request.get("headers", {})
+        self.multi_value_headers = request.get("multiValueHeaders", {})
 
 
-def encode(value):
-    """Bytes go as they are, everything else as JSON."""
+def encode(value, given_type):
+    """Returns the content type, the bytes, and whether they are raw instead of JSON. A string is raw if a type is given."""
     if isinstance(value, (bytes, bytearray, memoryview)):
-        return "application/octet-stream", bytes(value)
-    return "application/json", json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False).encode()
+        return given_type or BYTES, bytes(value), True
+    if isinstance(value, str) and given_type:
+        return re.sub(r'(?i)(;\s*charset=)(?!"?utf-8)[^;]*', r"\1utf-8", given_type), value.encode(), True
+    text = json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False)
+    return given_type or JSON, text.encode(), False
 
 
 def decode(content_type, body):
-    kind = (content_type or "application/json").split(";")[0].strip().lower()
-    if kind == "application/json" or kind.endswith("+json"):
+    """The agent has already converted text and JSON to UTF-8."""
+    kind = (content_type or JSON).split(";")[0].strip().lower()
+    if kind == JSON or kind.endswith("+json"):
         return json.loads(body) if body else None
     if kind.startswith("text/"):
         return body.decode()
     return body
 
 
-def load(name):
+class KeepInstalled:
+    """An import hook that keeps one name for the installed module: `import redis` in redis.py must not import that file."""
+
+    def __init__(self, spec):
+        self.spec = spec
+
+    def find_spec(self, name, path=None, target=None):
+        return self.spec if name == self.spec.name else None
+
+
+def import_source(module, directory):
+    """Imports a module of the source under its own name, or inside a private package if that name is taken."""
+    as_path = module.replace(".", "/")
+    is_dotted_file = not any(os.path.isfile(f"{directory}/{as_path}{end}") for end in (".py", "/__init__.py"))
+    parts = module.replace(".", "_").split("/") if is_dotted_file else as_path.split("/")
+    top = parts[0]
+    own = (os.path.realpath(directory), os.path.dirname(os.path.realpath(__file__)))
+    sys.path[:] = [entry for entry in sys.path if os.path.realpath(entry) not in own]
+    # A package shadows an installed one, as it does everywhere in Python, because its modules import each other by that name.
+    is_package = os.path.isfile(f"{directory}/{top}/__init__.py")
+    installed = None if top in sys.modules else importlib.util.find_spec(top)
+    is_taken = top in sys.modules or top in sys.builtin_module_names or (installed is not None and not is_package)
+    sys.path.insert(0, directory)
+    if is_taken:
+        if installed is not None:
+            sys.meta_path.insert(0, KeepInstalled(installed))
+        package = importlib.machinery.ModuleSpec("kruntimes_source", None, is_package=True)
+        package.submodule_search_locations = [directory]
+        sys.modules[package.name] = importlib.util.module_from_spec(package)
+        parts.insert(0, package.name)
+    name = ".".join(parts)
+    if not is_dotted_file:
+        return importlib.import_module(name)
+    file = f"{directory}/{module}.py"
+    spec = importlib.util.spec_from_file_location(name, file if os.path.isfile(file) else f"{file[:-3]}/__init__.py")
+    sys.modules[name] = importlib.util.module_from_spec(spec)
+    spec.loader.exec_module(sys.modules[name])
+    return sys.modules[name]
+
+
+class EventLoop:
+    """One event loop for the import and all calls, because a connection works only on the loop that opened it."""
+
+    def __init__(self):
+        self.loop = asyncio.new_event_loop()
+        self.is_importing = False
+
+    def run(self, awaitable):
+        if self.loop.is_closed():
+            self.loop = asyncio.new_event_loop()
+        asyncio.set_event_loop(self.loop)
+        return self.loop.run_until_complete(awaitable)
+
+    def adopt(self):
+        """Switches to the loop that the module has set, if any."""
+        try:
+            self.loop = asyncio.get_event_loop()
+        except RuntimeError:
+            pass
+
+    def during_import(self, work):
+        """Calls `work`. Meanwhile asyncio.run() uses this loop, instead of a new one that it would close."""
+        original = asyncio.run
+
+        def run(main, **options):
+            if options or not self.is_importing or threading.current_thread() is not threading.main_thread():
+                return original(main, **options)
+            self.adopt()
+            return self.run(main)
+
+        asyncio.set_event_loop(self.loop)
+        asyncio.run, self.is_importing = run, True
+        try:
+            return work()
+        finally:
+            self.is_importing = False
+            if asyncio.run is run:
+                asyncio.run = original
+            self.adopt()
+
+
+def load(name, directory):
     module, _, function = name.rpartition(".")
     if not module:
         raise ImportError(f"the handler {name!r} has no module: write module.function")
-    sys.path.insert(0, os.getcwd())
-    handler = getattr(importlib.import_module(module.replace("/", ".")), function, None)
+    handler = getattr(import_source(module, directory), function, None)
     if not callable(handler):
         raise ImportError(f"{module} has no function {function!r}")
     return handler
@@ -108,39 +233,50 @@ def parameters_of(handler):
 
 
 def describe(error):
-    return f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
+    try:
+        text = str(error)
+    except Exception:
+        text = ""
+    return f"{type(error).__name__}: {text}" if text else type(error).__name__
 
 
 def trace_of(error):
-    """The frames of the user's code."""
-    frames = traceback.extract_tb(error.__traceback__)
-    return "".join(traceback.format_list([one for one in frames if one.filename != __file__])).rstrip()[-8000:]
+    """The traceback from the first frame of the user's code, with chained exceptions and the members of groups."""
+    ours = (__file__, os.path.dirname(asyncio.__file__) + os.sep, importlib.__file__, "<frozen importlib")
+    frame = error.__traceback__
+    while frame is not None and frame.tb_frame.f_code.co_filename.startswith(ours):
+        frame = frame.tb_next
+    return "".join(traceback.format_exception(type(error), error, frame)).rstrip()
 
 
 class Worker:
-    def __init__(self, connection, handler, limit):
+    def __init__(self, connection, limit):
         self.connection = connection
-        self.handler = handler
         self.limit = limit
-        self.parameters = parameters_of(handler)
-        self.loop = None
+        self.loop = EventLoop()
+
+    def serve(self, name, directory):
+        try:
+            self.handler = self.loop.during_import(lambda: load(name, directory))
+        except (*FAILURES, SystemExit) as error:
+            return self.fail("HandlerFailed", f"the handler {name} cannot be loaded: {describe(error)}", trace_of(error))
+        self.parameters = parameters_of(self.handler)
+        self.connection.send({"type": "ready"})
+        while True:
+            self.call(*self.connection.receive())
 
     def memory(self):
         return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024
 
-    def run(self, awaitable):
-        """One loop for all calls, so that clients and pools of the module live on."""
-        if self.loop is None:
-            self.loop = asyncio.new_event_loop()
-            asyncio.set_event_loop(self.loop)
-        return self.loop.run_until_complete(awaitable)
-
     def fail(self, reason, message, trace=""):
-        head = {"type": "error", "reason": reason, "message": message[:4000], "memory": self.memory()}
+        """Reports a failure. The text is sent whole or not at all, because the agent cannot mask a Secret that is cut in two."""
         if trace:
-            head["trace"] = trace
-            print(f"{trace}\n{message}", file=sys.stderr, flush=True)
-        self.connection.send(head)
+            print(trace, file=sys.stderr, flush=True)
+        shown, rest = (text.encode(errors="backslashreplace") for text in (message, trace))
+        if len(shown) > self.limit:
+            shown = b"the error is too large to send; see the log"
+        head = {"type": "error", "reason": reason, "messageBytes": len(shown), "memory": self.memory()}
+        self.connection.send(head, shown + rest if len(shown) + len(rest) <= self.limit else shown)
 
     def check(self, body):
         if len(body) > self.limit:
@@ -155,70 +291,75 @@ class Worker:
         try:
             result = self.handler(*(event, Context(head))[: self.parameters])
             if inspect.isawaitable(result):
-                result = self.run(result)
-            if inspect.isgenerator(result) or inspect.isasyncgen(result):
-                return self.stream(result)
-            answer = {"type": "answer"}
-            if isinstance(result, Response):
-                answer["status"] = result.status
-                answer["headers"] = {str(name): str(value) for name, value in result.headers.items()}
-                if isinstance(result.body, str) and result.content_type:
-                    content_type, data = result.content_type, result.body.encode()
-                else:
-                    content_type, data = encode(result.body)
-                    content_type = result.content_type or content_type
-            else:
-                content_type, data = encode(result)
-            self.check(data)
-            answer["contentType"] = content_type
-            answer["memory"] = self.memory()
+                result = self.loop.run(result)
+            response = result if isinstance(result, Response) else Response(result, status=None)
+            if isinstance(response.body, (Iterator, AsyncIterable)):
+                return self.stream(response)
+            content_type, data, _ = encode(response.body, response.content_type)
+            answer = {"type": "answer", **head_of(response, content_type), "memory": self.memory()}
+            self.connection.send(answer, self.check(data))
         except TooLarge as error:
-            return self.fail("AnswerTooLarge", str(error))
-        except Exception as error:
-            return self.fail("HandlerFailed", describe(error), trace_of(error))
-        self.connection.send(answer, data)
+            self.fail("AnswerTooLarge", str(error))
+        except FAILURES as error:
+            self.fail("HandlerFailed", describe(error), trace_of(error))
 
-    def stream(self, items):
-        following = iter(items) if inspect.isgenerator(items) else self.each(items)
+    def stream(self, response):
+        """The first item decides whether the stream is a sequence of JSON values, or one body in pieces of bytes and text."""
+        source = response.body
+        given_type = response.content_type or ("text/plain; charset=utf-8" if isinstance(source, io.TextIOBase) else None)
+        raw = None
         try:
-            for item in following:
-                content_type, data = encode(item)
-                self.check(data)
-                self.connection.send({"type": "chunk", "contentType": content_type}, data)
-                head, _ = self.connection.receive()
-                if head["type"] == "stop":
-                    items.close() if inspect.isgenerator(items) else self.run(items.aclose())
+            for item in self.items_of(source):
+                content_type, data, is_raw = encode(item, given_type if raw is None else BYTES if raw else None)
+                head = {}
+                if raw is None:
+                    raw = is_raw
+                    head = {**head_of(response, content_type if raw else JSON), "raw": raw}
+                if is_raw != raw:
+                    raise TypeError("a stream cannot mix JSON values with bytes or text")
+                if not self.send_item(head, data if raw else self.check(data)):
                     break
-        except TooLarge as error:
-            return self.fail("AnswerTooLarge", str(error))
-        except Exception as error:
-            return self.fail("HandlerFailed", describe(error), trace_of(error))
-        self.connection.send({"type": "end", "memory": self.memory()})
+        finally:
+            if hasattr(source, "aclose"):
+                self.loop.run(source.aclose())
+            elif hasattr(source, "close"):
+                closing = source.close()
+                if inspect.isawaitable(closing):
+                    self.loop.run(closing)
+        given_type = given_type or (BYTES if isinstance(source, io.IOBase) else None)
+        empty = {**head_of(response, given_type or JSON), "raw": given_type is not None} if raw is None else {}
+        self.connection.send({"type": "end", **empty, "memory": self.memory()})
+
+    def send_item(self, head, data):
+        """Returns whether the caller wants more. Bytes and text that do not fit into one chunk are split."""
+        for start in range(0, max(1, len(data)), self.limit):
+            self.connection.send({"type": "chunk", **head}, data[start : start + self.limit])
+            if self.connection.receive()[0]["type"] == "stop":
+                return False
+        return True
+
+    def items_of(self, source):
+        if isinstance(source, io.IOBase):
+            read = getattr(source, "read1", source.read)
+            return iter(lambda: read(65536) or None, None)
+        return source if isinstance(source, Iterator) else self.each(source.__aiter__())
 
     def each(self, items):
         while True:
             try:
-                yield self.run(items.__anext__())
+                yield self.loop.run(items.__anext__())
             except StopAsyncIteration:
                 return
 
 
 def main():
     path, name = sys.argv[1:3]
+    directory = sys.argv[3] if len(sys.argv) > 3 else os.getcwd()
     worker = json.loads(os.environ.pop("KRUNTIME_WORKER"))
     connection = Connection(path)
     connection.send({"type": "hello", "worker": worker["name"], "secret": worker["secret"]})
     sys.argv = [name]
-    try:
-        handler = load(name)
-    except (Exception, SystemExit) as error:
-        message = f"the handler {name} cannot be loaded: {describe(error)}"[:4000]
-        connection.send({"type": "error", "reason": "HandlerFailed", "message": message, "trace": trace_of(error)})
-        return
-    worker = Worker(connection, handler, worker["maxAnswerBytes"])
-    connection.send({"type": "ready"})
-    while True:
-        worker.call(*connection.receive())
+    Worker(connection, worker["maxAnswerBytes"]).serve(name, directory)
 
 
 if __name__ == "__main__":

@@ -9,11 +9,11 @@ set --
 exec 3>&1 1>&2
 cd "$(dirname "$__krt_file")" || exit
 # shellcheck disable=SC1090
-source "./$(basename "$__krt_file")" </dev/null || { echo "$__krt_file ended with exit code $?" >&3; exit 0; }
+source "./$(basename "$__krt_file")" </dev/null || { echo "${__krt_file##*/} ended with exit code $?" >&3; exit 0; }
 __krt_options=$-
 set +e
 if ! declare -F "$__krt_function" >/dev/null; then
-  echo "$__krt_file has no function $__krt_function" >&3
+  echo "${__krt_file##*/} has no function $__krt_function" >&3
   exit 0
 fi
 echo ready >&3

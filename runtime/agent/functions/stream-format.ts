@@ -1,0 +1,48 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { encodeStreamFrame, frameTypes, framingHeader, framingVersion } from "#api/function-stream.ts";
+import type { ApiStatus } from "#api/meta.ts";
+import type { FunctionAnswer } from "./call.ts";
+
+/** How a streamed answer is written for one caller. */
+export interface StreamFormat {
+  readonly headers: Readonly<Record<string, string>>;
+  /** If false, the caller recognizes a failure only by a response that is incomplete. */
+  readonly isFramed: boolean;
+  chunk(bytes: Buffer): Buffer;
+  /** The last bytes of the body. */
+  end(failure?: ApiStatus): Buffer;
+}
+
+const nothing = Buffer.alloc(0);
+const dataField = Buffer.from("data: ");
+const newline = Buffer.from("\n");
+const blankLine = Buffer.from("\n\n");
+
+export function streamFormat(answer: FunctionAnswer, request: IncomingHttpHeaders): StreamFormat {
+  const plain = plainFormat(answer, request.accept ?? "");
+  // HTTP clients would decompress the frames instead of their payload.
+  if (request[framingHeader] !== framingVersion || answer.headers?.["content-encoding"] !== undefined) return plain;
+  return {
+    headers: { ...plain.headers, [framingHeader]: framingVersion },
+    isFramed: true,
+    chunk: (bytes) => encodeStreamFrame(frameTypes.data, plain.chunk(bytes)),
+    end: (failure) => encodeStreamFrame(frameTypes.end, failure ? Buffer.from(JSON.stringify(failure)) : nothing),
+  };
+}
+
+function plainFormat({ contentType, isRaw }: FunctionAnswer, accept: string): StreamFormat {
+  const format = (type: string, chunk: StreamFormat["chunk"], end: StreamFormat["end"] = () => nothing) => ({
+    headers: { "content-type": type },
+    isFramed: false,
+    chunk,
+    end,
+  });
+  if (isRaw || contentType !== "application/json") return format(contentType, (bytes) => bytes);
+  if (!accept.includes("text/event-stream"))
+    return format("application/x-ndjson", (item) => Buffer.concat([item, newline]));
+  return format(
+    "text/event-stream",
+    (item) => Buffer.concat([dataField, item, blankLine]),
+    (failure) => (failure ? Buffer.from(`event: error\ndata: ${JSON.stringify(failure)}\n\n`) : nothing),
+  );
+}
