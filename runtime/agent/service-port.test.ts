@@ -1,7 +1,9 @@
 import { once } from "node:events";
 import { get } from "node:https";
+import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
+import { WebSocket } from "ws";
 import { systemClock } from "#kube/system.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { memoryLogger } from "#kube/testing/memory-logger.ts";
@@ -67,4 +69,24 @@ test("a session that takes no client says why, and gets none", async () => {
   const headers = { connection: "Upgrade", upgrade: "websocket" };
   const [response] = await once(get(`${port.endpoint.url}/runs/u/session`, { ...tls, headers }), "response");
   expect([response.statusCode, JSON.parse(await text(response))]).toEqual([429, refusal]);
+});
+
+test("connections that send nothing neither lock the gateway out nor displace a session", async () => {
+  const pair = makeCertificate("localhost");
+  const session = { refusal() {}, async connect() {} } as unknown as Service;
+  const address = { host: "127.0.0.1", port: 0, pair, identify: async () => "gateway" as const };
+  const deps = { clock: systemClock, logger: memoryLogger(), find: () => session, maxConnections: 4 };
+  const { endpoint, close } = await serveServices(address, deps);
+  onTestFinished(close);
+  const tls = { ca: pair.cert, servername: "localhost", cert: pair.cert, key: pair.key };
+  const client = new WebSocket(`${endpoint.url}/runs/u/session`, tls);
+  await once(client, "open");
+  const port = Number(new URL(endpoint.url).port);
+  const silent = Array.from({ length: 10 }, () => connect(port, "127.0.0.1").on("error", () => {}));
+  await expect.poll(() => silent.filter(({ closed }) => closed).length).toBe(8);
+  const [response] = await once(get(`${endpoint.url}/runs/u/call`, { ...tls, agent: false }), "response");
+  expect(response.statusCode).toBe(409);
+  client.ping();
+  await once(client, "pong");
+  for (const socket of silent) socket.destroy();
 });

@@ -1,6 +1,6 @@
 /** Adapter: the port on which sessions, functions and kept logs are reached, whichever Run they belong to. */
 
-import { createServer, type IncomingMessage, type Server } from "node:http";
+import { createServer, type IncomingMessage, type Server, ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { isIPv6 } from "node:net";
 import type { TLSSocket } from "node:tls";
@@ -12,7 +12,7 @@ import type { ApiStatus } from "#api/meta.ts";
 import { maxSessionMessageBytes, sessionProtocol } from "#api/session-api.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { KeyPair } from "#kube/process/http-server.ts";
-import { keepAliveMs, limitConnections, patience } from "#kube/process/server-limits.ts";
+import { evictUnprotected, keepAliveMs, limitConnections, patience } from "#kube/process/server-limits.ts";
 import { failure } from "#kube/transport.ts";
 import { messageSocket } from "#kube/web-socket.ts";
 import { answerCall } from "./functions/call-route.ts";
@@ -33,7 +33,7 @@ export interface ServicePort {
 }
 
 /** Every program of the Pod may open one. */
-const maxConnections = 1024;
+const defaultMaxConnections = 1024;
 
 export interface ServicePortDeps {
   readonly clock: Clock;
@@ -41,6 +41,7 @@ export interface ServicePortDeps {
   /** The service of a Run, by its UID. */
   readonly find: (runUid: string) => Service | undefined;
   readonly keeper?: Pick<LogKeeper, "open"> | undefined;
+  readonly maxConnections?: number;
 }
 
 /** A unix socket that only its owner may use, or a port of the Pod for those who show a key of the platform. */
@@ -79,9 +80,11 @@ function guardedServer(
 
 /** Serves sessions to both callers, functions to the gateway and kept logs to the run-extension-api. */
 export async function serveServices(address: ServiceAddress, deps: ServicePortDeps): Promise<ServicePort> {
-  const { find, keeper } = deps;
+  const { find, keeper, maxConnections = defaultMaxConnections } = deps;
   const { server, isFrom } = guardedServer(address, deps.logger);
+  const protect = "socket" in address ? () => {} : evictUnprotected(server);
   server.on("request", async (request, response) => {
+    if (await isFrom(request, ...callerNames)) protect(response);
     if ((await isFrom(request, "gateway")) && answerCall(request, response, (uid) => functionOf(find(uid)))) return;
     if (keeper && (await isFrom(request, "run-extension-api")) && answerKeptLog(request, response, keeper)) return;
     response.writeHead(403, { "content-type": "application/json" });
@@ -96,6 +99,8 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
   server.on("upgrade", async (request, connection, head) => {
     connection.on("error", () => connection.destroy());
     if (!(await isFrom(request, ...callerNames))) return;
+    // This response never ends, so the upgraded connection stays protected.
+    protect(new ServerResponse(request));
     const [, uid = ""] = form.exec(request.url ?? "") ?? [];
     const service = find(uid);
     const refusal =
