@@ -104,7 +104,7 @@ test("a Secret is masked when a handler cannot be loaded and in the errors of a 
   await expect(deploy("leaks", "import os\nraise OSError(os.environ['PW'])")).rejects.toThrow(
     /OSError: \*\*\*.*OSError: \*\*\*/s,
   );
-  await using session = await cluster.openSession({ runtime: "python", env });
+  await using session = await cluster.openSession({ runtime: "python", spec: { env } });
   expect(await session.exec([password])).toMatchObject({ exitCode: 127, message: "*** was not found" });
   await expect(session.readFile(password)).rejects.toThrow("***");
   expect(await session.exec("echo $PW")).toMatchObject({ stdout: `${password}\n` });

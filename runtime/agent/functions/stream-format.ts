@@ -1,4 +1,3 @@
-import type { IncomingHttpHeaders } from "node:http";
 import { encodeStreamFrame, frameTypes, framingHeader, framingVersion } from "#api/function-stream.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import type { FunctionAnswer } from "./call.ts";
@@ -18,8 +17,8 @@ const dataField = Buffer.from("data: ");
 const newline = Buffer.from("\n");
 const blankLine = Buffer.from("\n\n");
 
-export function streamFormat(answer: FunctionAnswer, request: IncomingHttpHeaders): StreamFormat {
-  const plain = plainFormat(answer, request.accept ?? "");
+export function streamFormat(answer: FunctionAnswer, request: Readonly<Record<string, unknown>>): StreamFormat {
+  const plain = plainFormat(answer, String(request.accept ?? ""));
   // HTTP clients would decompress the frames instead of their payload.
   if (request[framingHeader] !== framingVersion || answer.headers?.["content-encoding"] !== undefined) return plain;
   return {

@@ -6,6 +6,7 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { resolve } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { inspect, types } from "node:util";
 
@@ -211,7 +212,7 @@ async function bodyOfFetch(body) {
   const first = await chunks.next();
   if (first.done) return Buffer.alloc(0);
   const second = chunks.next();
-  const soon = await Promise.race([second, new Promise((later) => setImmediate(later))]);
+  const soon = await Promise.race([second, nextTurn()]);
   if (soon?.done) return first.value;
   const read = [first, second];
   // Not awaited: the stream is cancelled only after the pending read, which may never finish.
