@@ -2,6 +2,8 @@ import { once } from "node:events";
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import { Agent, request } from "node:https";
 import { connect } from "node:net";
+import { setImmediate } from "node:timers/promises";
+import { connect as connectTls } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
 import { takeOver } from "#kube/process/route-upgrades.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
@@ -64,6 +66,20 @@ test("unfinished requests without a token get a 401 and take neither slots nor m
   expect(responses.map(([response]) => response.statusCode)).toEqual([401, 401, 401, 401]);
   expect(gateway.atWork).toBe(0);
   expect((await post("ann", 100_000)).statusCode).toBe(200);
+});
+
+test("a client without keep-alive can finish sending the body of a rejected request", async () => {
+  const { gateway } = await start();
+  const socket = connectTls({ host: "127.0.0.1", port: gateway.port, ca: pair.cert });
+  const piece = Buffer.alloc(16 * 1024);
+  socket.write(`POST / HTTP/1.0\r\ncontent-length: ${64 * piece.length}\r\n\r\n`);
+  await once(socket, "readable");
+  const received = socket.toArray();
+  for (let count = 0; count < 64; count++) {
+    await new Promise<void>((resolve, reject) => socket.write(piece, (error) => (error ? reject(error) : resolve())));
+    await setImmediate();
+  }
+  expect((await received).join("")).toMatch(/^HTTP\/1.1 401 .*no token/s);
 });
 
 test("one user gets half of the slots, and the health check needs none", async () => {

@@ -1,4 +1,4 @@
-import type { IncomingMessage } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Server as HttpsServer } from "node:https";
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
 import { failureHeader } from "#api/gateway-api.ts";
@@ -101,6 +101,7 @@ export async function serveGateway(options: ServeGatewayOptions): Promise<Gatewa
     const error = statusOf(thrown, limits);
     if (error.code >= 500 && error.code !== 503) logger.error("a request failed", { path: request.url, error: thrown });
     if (error.retryAfterMs !== undefined) reply.header("retry-after", Math.ceil(error.retryAfterMs / 1000));
+    closeAfterBody(reply.raw);
     return reply
       .code(error.code)
       .type("application/json")
@@ -118,6 +119,17 @@ export async function serveGateway(options: ServeGatewayOptions): Promise<Gatewa
       return limiter.requests;
     },
   };
+}
+
+/**
+ * Without keep-alive, Node closes the connection right after the response. If the body is still arriving, that resets the connection,
+ * and the client (or nginx) reports a broken pipe instead of the response. This discards the rest of the body first.
+ */
+function closeAfterBody(response: ServerResponse): void {
+  const { req: request } = response;
+  if (response.shouldKeepAlive || request.complete || request.headers.upgrade !== undefined) return;
+  response.shouldKeepAlive = true;
+  request.once("end", () => request.socket.destroySoon());
 }
 
 function statusOf(error: unknown, limits: GatewayLimits): StatusError {

@@ -2,6 +2,7 @@ import type { FastifyInstance } from "fastify";
 import type { SessionRelay } from "#agent-link/session-relay.ts";
 import { drainRun, hasEnded } from "#client/runs/runs.ts";
 import { takeOver } from "#kube/process/route-upgrades.ts";
+import { failure, StatusError } from "#kube/transport.ts";
 import type { AccessControl } from "../access/access.ts";
 import { addCollection, type TaskRouteDeps } from "../tasks/routes.ts";
 
@@ -25,6 +26,11 @@ export function addSessionRoutes(
     async ({ requester: user, headers, params: { namespace, name } }, reply) => {
       await access.demand(user, "work in", { namespace, name });
       if (deps.sessionsRequireCreate) await access.demand(user, "connect to", { namespace, name });
+      if (headers["sec-websocket-key"] !== undefined && headers.upgrade === undefined) {
+        const message =
+          "the WebSocket request arrived without its Upgrade header; a proxy must forward the Upgrade and Connection headers over HTTP/1.1";
+        throw new StatusError(failure(426, "UpgradeRequired", message));
+      }
       await sessions.relay({ namespace, name, headers, user: user.username }, () => takeOver(reply.hijack().raw));
     },
   );

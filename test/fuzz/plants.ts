@@ -30,6 +30,7 @@ import { archiveFiles } from "./targets/archives.ts";
 import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
 import { expressions } from "./targets/expressions.ts";
+import { gatewayRequests } from "./targets/gateway.ts";
 import { kubeconfigs } from "./targets/kubeconfigs.ts";
 import { printedOutput, realRecords, recordLines } from "./targets/log-records.ts";
 import { manifestFiles } from "./targets/manifests.ts";
@@ -159,6 +160,7 @@ export const plants: Readonly<Record<string, Target>> = {
   "a malformed session message leaves the connection open and unserved": sessionMessages((session) => ({
     connect: (socket) => session.connect({ ...socket, close: () => {} }),
   })),
+  "the gateway accepts any token": gatewayRequests({ identify: async () => ({ username: "anyone" }) }),
   "a problem stands before the file": manifestFiles((file, text) => {
     const { documents, problems } = parseManifests(file, text);
     return { documents, problems: problems.map((problem) => ({ ...problem, line: problem.line - 1 })) };

@@ -5,6 +5,7 @@ import { archiveFiles } from "./targets/archives.ts";
 import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
 import { expressions } from "./targets/expressions.ts";
+import { gatewayRequests } from "./targets/gateway.ts";
 import { kubeconfigs } from "./targets/kubeconfigs.ts";
 import { printedOutput, recordLines } from "./targets/log-records.ts";
 import { manifestFiles } from "./targets/manifests.ts";
@@ -26,6 +27,7 @@ export const targets: readonly Target[] = [
   webhookBodies(),
   bodies(),
   requests(),
+  gatewayRequests(),
   patches(),
   labelSelectors(),
   fieldSelectors(),
