@@ -40,6 +40,9 @@ const passed = {
   summary: "Calls a function that looks at method, path and headers",
   responses: { default: answered },
 };
+const anyMethod = Object.fromEntries(
+  ["get", "put", "post", "delete", "options", "patch"].map((method) => [method, passed]),
+);
 
 export const openApi = {
   openapi: "3.1.0",
@@ -82,9 +85,10 @@ export const openApi = {
         responses: { 200: answered, default: failed },
       },
     },
+    "/v1/namespaces/{namespace}/functions/{name}/http": { parameters: ofFunction, ...anyMethod },
     "/v1/namespaces/{namespace}/functions/{name}/http/{path}": {
       parameters: [...ofFunction, inPath("path", "What the handler gets as its path.")],
-      ...Object.fromEntries(["get", "put", "post", "delete", "options", "patch"].map((method) => [method, passed])),
+      ...anyMethod,
     },
     "/v1/namespaces/{namespace}/sessions": {
       parameters: [namespace],

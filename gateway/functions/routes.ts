@@ -48,10 +48,13 @@ export function addFunctionRoutes(gateway: FastifyInstance, deps: FunctionRouteD
   const onRequest = ({ requester, params: { namespace, name } }: FastifyRequest<Named>) =>
     access.demand(requester, "call", { namespace, name });
   gateway.post<Named>(`${root}/:name/call`, { onRequest }, (request, reply) => pass(deps, request, reply, "call"));
-  gateway.all<Named>(`${root}/:name/http/*`, { onRequest }, (request, reply) => {
-    // By its place: a function or a namespace may be called "http", too.
-    return pass(deps, request, reply, `http/${/^(?:\/[^/?]*){6}\/?(.*)$/s.exec(request.url)?.[1] ?? ""}`);
-  });
+  // The router removes a trailing slash, so the root path of a handler does not match the wildcard.
+  for (const path of [`${root}/:name/http`, `${root}/:name/http/*`]) {
+    gateway.all<Named>(path, { onRequest }, (request, reply) => {
+      // By its place: a function or a namespace may be called "http", too.
+      return pass(deps, request, reply, `http/${/^(?:\/[^/?]*){6}\/?(.*)$/s.exec(request.url)?.[1] ?? ""}`);
+    });
+  }
 }
 
 /** Passes a request on to the agent that has the function, and its answer back. */
@@ -65,7 +68,7 @@ async function pass(
   const place = await places.find(namespace, name);
   const id = request.headers[callIdHeader] ?? random.uuid();
   const headers: Record<string, string | string[]> = { [callIdHeader]: id };
-  for (const [key, value] of Object.entries(request.headers)) {
+  for (const [key, value] of Object.entries(request.raw.headersDistinct)) {
     if (value !== undefined && !withheld.has(key)) headers[key] = value;
   }
   const body = request.body instanceof Buffer ? request.body : null;

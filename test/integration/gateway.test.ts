@@ -109,6 +109,11 @@ test("a function can be a small HTTP service; tokens and cookies never reach it"
   expect(answer.json()).toEqual({ ...about, authorization: null, cookie: null });
 });
 
+test.each(["http/", "http", "http/?a=1", "http?a=1"])("%s is the root path of a handler", async (path) => {
+  const answer = await ask(`${root}/web/${path}`, { method: "GET" });
+  expect(answer.json()).toMatchObject({ path: "/", query: path.split("?")[1] ?? "" });
+});
+
 test.each([
   ["no function", "nothing/call", {}, 404, "NotFound"],
   ["a path that is none", "echo/nothing", {}, 404, "NotFound"],

@@ -2,9 +2,13 @@
 import { execFileSync, spawn } from "node:child_process";
 import { afterAll, expect, inject, onTestFinished, test, vi } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
+import { findGateway } from "#client/gateway/place.ts";
+import { connectGateway } from "#client/index.ts";
 import { secrets } from "#kube/builtin.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { collector } from "#test/support/collector.ts";
+import { freePort } from "#test/support/free-port.ts";
+import { forward } from "../forward.ts";
 import {
   bashRuntime,
   installPlatform,
@@ -90,6 +94,14 @@ test("an uninstall with the data leaves nothing; then GitOps: templates with exi
   await expectWorking();
 });
 
+/** A client that knows only what the cluster publishes completes the TLS handshake, and gets as far as authentication. */
+async function expectGatewayTrusted(port: number): Promise<void> {
+  await expect.poll(async () => (await findGateway(adminClient())).ca, patiently).toContain("BEGIN CERTIFICATE");
+  using _ = await forward("gateway", port);
+  await using client = connectGateway({ ...(await findGateway(adminClient())), token: "invalid" });
+  await expect(client.wait("any")).rejects.toMatchObject({ code: 401 });
+}
+
 test("cert-manager issues the certificates, and issues one again that is gone", async () => {
   execFileSync("test/cluster/build.sh", ["cert-manager-controller", "cert-manager-cainjector"]);
   const crds = `${inject("programs")}/../cert-manager-crds.yaml`;
@@ -109,8 +121,13 @@ test("cert-manager issues the certificates, and issues one again that is gone", 
     await kubectl(["delete", "-f", crds]);
     await kubectl(["delete", "secrets", "--all", ...there]);
   });
-  await installPlatform({ webhook: { resources: small, tls: { source: "cert-manager" } } });
+  const port = await freePort();
+  await installPlatform({
+    webhook: { resources: small, tls: { source: "cert-manager" } },
+    gateway: { enabled: true, resources: small, url: `https://127.0.0.1:${port}` },
+  });
   await expectWorking();
+  await expectGatewayTrusted(port);
   const before = await secret("webhook-tls");
   expect(before.metadata.annotations).toHaveProperty(["cert-manager.io/certificate-name"]);
   await adminClient().of(secrets).delete(before.metadata);

@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 
 import httpx
 
-from . import places, requests
+from . import framing, places, requests
 from .aio_session import AsyncSession
 from .errors import KruntimesError, NotConfiguredError, SessionEndedError, TaskFailedError, UnreachableError
 from .models import LogLine, Task, task_of
@@ -115,8 +115,9 @@ class AsyncCluster:
     async def call(self, function: str, value: Any = None, *, content_type: str | None = None) -> Any:
         """Calls a function. `bytes` are sent as they are, everything else as JSON; a `CallError` tells what went wrong."""
         async with self._send(requests.call(self.namespace, function, value, content_type)) as answer:
-            await answer.aread()
-            return requests.answer_of(answer)
+            body = unframed(answer)
+            await body.aread()
+            return requests.answer_of(body)
 
     async def stream(self, function: str, value: Any = None, *, content_type: str | None = None) -> AsyncIterator[Any]:
         """Calls a function that yields, and gives each item when it comes; bytes and text come in pieces of any size.
@@ -124,7 +125,7 @@ class AsyncCluster:
         Whoever stops reading ends the function.
         """
         async with self._send(requests.call(self.namespace, function, value, content_type)) as answer:
-            async for item in items_of(answer):
+            async for item in items_of(unframed(answer)):
                 yield item
 
     async def logs(self, name: str, *, follow: bool = True) -> AsyncIterator[LogLine]:
@@ -241,6 +242,21 @@ class AsyncCluster:
         except httpx.TransportError as error:
             self._has_connected |= client is None and isinstance(error, BROKEN_CONNECTION)
             raise UnreachableError(f"{at.url} does not answer: {error}") from error
+
+
+def unframed(answer: httpx.Response) -> httpx.Response:
+    """The response as the function sent it. Reading it raises `CallError` if the function fails after its first item."""
+    if framing.HEADER not in answer.headers:
+        return answer
+
+    async def data() -> AsyncIterator[bytes]:
+        reader = framing.FrameReader()
+        async for chunk in answer.aiter_bytes():
+            for payload in reader.push(chunk):
+                yield payload
+        reader.end()
+
+    return httpx.Response(answer.status_code, headers={"content-type": answer.headers["content-type"]}, content=data())
 
 
 async def lines_of(answer: httpx.Response) -> AsyncIterator[Any]:

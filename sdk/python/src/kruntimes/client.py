@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 
 import httpx
 
-from . import places, requests
+from . import framing, places, requests
 from .session import Session
 from .errors import KruntimesError, NotConfiguredError, SessionEndedError, TaskFailedError, UnreachableError
 from .models import LogLine, Task, task_of
@@ -115,8 +115,9 @@ class Cluster:
     def call(self, function: str, value: Any = None, *, content_type: str | None = None) -> Any:
         """Calls a function. `bytes` are sent as they are, everything else as JSON; a `CallError` tells what went wrong."""
         with self._send(requests.call(self.namespace, function, value, content_type)) as answer:
-            answer.read()
-            return requests.answer_of(answer)
+            body = unframed(answer)
+            body.read()
+            return requests.answer_of(body)
 
     def stream(self, function: str, value: Any = None, *, content_type: str | None = None) -> Iterator[Any]:
         """Calls a function that yields, and gives each item when it comes; bytes and text come in pieces of any size.
@@ -124,7 +125,7 @@ class Cluster:
         Whoever stops reading ends the function.
         """
         with self._send(requests.call(self.namespace, function, value, content_type)) as answer:
-            for item in items_of(answer):
+            for item in items_of(unframed(answer)):
                 yield item
 
     def logs(self, name: str, *, follow: bool = True) -> Iterator[LogLine]:
@@ -241,6 +242,21 @@ class Cluster:
         except httpx.TransportError as error:
             self._has_connected |= client is None and isinstance(error, BROKEN_CONNECTION)
             raise UnreachableError(f"{at.url} does not answer: {error}") from error
+
+
+def unframed(answer: httpx.Response) -> httpx.Response:
+    """The response as the function sent it. Reading it raises `CallError` if the function fails after its first item."""
+    if framing.HEADER not in answer.headers:
+        return answer
+
+    def data() -> Iterator[bytes]:
+        reader = framing.FrameReader()
+        for chunk in answer.iter_bytes():
+            for payload in reader.push(chunk):
+                yield payload
+        reader.end()
+
+    return httpx.Response(answer.status_code, headers={"content-type": answer.headers["content-type"]}, content=data())
 
 
 def lines_of(answer: httpx.Response) -> Iterator[Any]:

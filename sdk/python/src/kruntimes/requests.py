@@ -13,6 +13,7 @@ from urllib.parse import quote
 
 import httpx
 
+from . import framing
 from .errors import error_of
 from .models import LogLine
 
@@ -89,11 +90,11 @@ def session_socket(namespace: str, name: str) -> str:
 
 
 def call(namespace: str, function: str, value: Any, content_type: str | None) -> Request:
-    is_bytes = isinstance(value, (bytes, bytearray))
+    is_bytes = isinstance(value, (bytes, bytearray, memoryview))
     content = bytes(value) if is_bytes else b"" if value is None else json.dumps(value).encode()
     kind = content_type or ("application/octet-stream" if is_bytes else "application/json")
     path = f"/v1/namespaces/{quote(namespace, safe='')}/functions/{quote(function, safe='')}/call"
-    return Request("POST", path, headers={"content-type": kind}, content=content)
+    return Request("POST", path, headers={"content-type": kind, framing.HEADER: framing.VERSION}, content=content)
 
 
 def logs(namespace: str, name: str, follow: bool, cursor: str) -> Request:
