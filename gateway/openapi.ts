@@ -1,5 +1,6 @@
 /** The OpenAPI document of the gateway, by which programs and the SDKs know its routes. */
 
+import { framingHeader } from "#api/function-stream.ts";
 import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
 import { RunSpec } from "#api/kinds/run.ts";
 import { runPhases } from "#api/run-phases.ts";
@@ -20,6 +21,12 @@ const wait = {
   description: "Answers when the task has ended, or after this time: a duration such as 30s, at most 60s.",
 };
 const callId = { name: callIdHeader, in: "header", schema: text, description: "Names the call in logs." };
+const framing = {
+  name: framingHeader,
+  in: "header",
+  schema: { const: "1" },
+  description: "Requests a framed stream, in which a handler can report a failure after its first item.",
+};
 const anything = { "*/*": { schema: {} } };
 const answered = {
   description:
@@ -80,7 +87,7 @@ export const openApi = {
       post: {
         operationId: "callFunction",
         summary: "Calls a function",
-        parameters: [callId],
+        parameters: [callId, framing],
         requestBody: { description: "What the handler gets; at most 1 MiB.", content: anything },
         responses: { 200: answered, default: failed },
       },
