@@ -16,6 +16,7 @@ import type { AgentDeps } from "./deps.ts";
 import { forgetAttempt, killAttempt } from "./execute.ts";
 import { Semaphore } from "./semaphore.ts";
 import type { Service } from "./service.ts";
+import { isService } from "./services.ts";
 import { removeStrayFiles } from "./stray-files.ts";
 import { runSweeper } from "./sweeper.ts";
 import { Workspaces } from "./workspaces.ts";
@@ -205,6 +206,8 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
   async function admit(runner: AttemptRunner): Promise<void> {
     // Nobody knows any more how much room they had asked for.
     if (endingStrays !== undefined) await endingStrays;
+    // `close()` does not wait, so the next session can arrive in another slot while the previous one still holds its ports.
+    if (isService(runner.run)) await Promise.all(runners.values().map(({ ending }) => ending));
     try {
       const { healthy, message, bootId } = await executor.health(life.signal);
       if (healthy) runner.admit(bootId);

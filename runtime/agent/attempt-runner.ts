@@ -5,7 +5,7 @@ import { deadlineOf, isTerminal, requestsOf, retryOf } from "#api/runs.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { removeRun } from "#files/runs.ts";
 import { asError } from "#kube/outcome.ts";
-import type { Cancel } from "#kube/ports.ts";
+import { type Cancel, sleep } from "#kube/ports.ts";
 import {
   type AttemptEffect,
   type AttemptEvent,
@@ -20,7 +20,7 @@ import { maskedLogger } from "#runtime/logs/text-mask.ts";
 import { programEnvironment } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import { AttemptLog } from "./attempt-log.ts";
-import type { Means } from "./deps.ts";
+import { killGraceMs, type Means } from "./deps.ts";
 import {
   executeRequest,
   exitEvent,
@@ -40,6 +40,9 @@ import type { ServiceHost } from "./service-host.ts";
 import { createService, isService } from "./services.ts";
 import { collect, stage, upload } from "./transfer.ts";
 import type { Workspaces } from "./workspaces.ts";
+
+/** Enough to end the running commands of a session and then its background processes, even if all of them ignore SIGTERM. */
+const endingTimeoutMs = 2 * killGraceMs + 1000;
 
 export interface RunnerContext extends Means {
   readonly workspaces: Workspaces;
@@ -90,6 +93,8 @@ export class AttemptRunner {
   #howKilled: string | undefined;
   /** Termination was asked for; kept, because the claim does not listen while it is on its way. */
   #termination: string | undefined;
+  #ending: Promise<void> | undefined;
+  readonly #processesGone = new AbortController();
 
   constructor(run: Run, context: RunnerContext) {
     this.runUid = run.metadata.uid;
@@ -119,6 +124,19 @@ export class AttemptRunner {
 
   get workspace(): string | undefined {
     return this.#run.spec.workspace?.name;
+  }
+
+  /**
+   * Set when a session or function begins to end. Resolves when its processes are gone, or after a few seconds, because a drain
+   * can take any length of time.
+   */
+  get ending(): Promise<void> | undefined {
+    return this.#ending;
+  }
+
+  #noteEnding(): void {
+    if (!isService(this.#run)) return;
+    this.#ending ??= sleep(this.#context.deps.clock, endingTimeoutMs, this.#processesGone.signal);
   }
 
   /** The Pod takes the Run. `bootId` is the executor's before the claim. */
@@ -156,6 +174,7 @@ export class AttemptRunner {
     this.#run = run;
     const { termination } = run.spec;
     if (termination === undefined) return;
+    this.#noteEnding();
     // After an agent restart, a service has no host until it is open again; it then observes the Run once more.
     const isServing = this.#host !== undefined || (isService(run) && this.#snapshot.value === "Executing");
     if (termination.mode === "Drain" && isServing) {
@@ -188,6 +207,7 @@ export class AttemptRunner {
     if (next.changed && this.done) {
       this.#host?.close("the session has ended");
       this.#cancelTimeout?.();
+      this.#processesGone.abort("gone");
       // The next attempt of the Run uses the same directories.
       void this.#removed.then(() => life.aborted || onDone(this));
     }
@@ -388,6 +408,7 @@ export class AttemptRunner {
     if (end?.kind === "expired") return this.#send({ type: "TIMEOUT", message: end.message });
     // Background processes must be gone before artifacts are collected and the slot is reused.
     await killAttempt(this.#context.deps, this.id, "cancelled", this.#context.life);
+    this.#processesGone.abort("gone");
     this.#send({ type: "EXIT", exitCode: 0 });
   }
 
@@ -439,6 +460,7 @@ export class AttemptRunner {
   /** Aborts what is under way, kills the program, and answers when both are over. */
   #kill(): void {
     const { deps, life } = this.#context;
+    this.#noteEnding();
     this.#host?.close(this.#termination ?? "the session has ended");
     this.#work.abort(new Error("the attempt is ended"));
     this.#work = new AbortController();
@@ -446,6 +468,7 @@ export class AttemptRunner {
     void (async () => {
       try {
         this.#howKilled = await killAttempt(deps, this.id, this.#killCause, life);
+        this.#processesGone.abort("gone");
         await Promise.all(underWay);
         this.#send({ type: "GONE" });
       } catch (error) {

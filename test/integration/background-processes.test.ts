@@ -1,5 +1,6 @@
 /** Every way in which a session or a function can end also ends its processes. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
@@ -40,15 +41,22 @@ function survivors(name: string): number[] {
   return pids.filter((pid) => running.includes(pid));
 }
 
-async function sessionWithDaemons(name: string, options: Partial<OpenSessionOptions> = {}) {
+function open(name: string, options: Partial<OpenSessionOptions> = {}) {
   const context = { client: createClient(cluster.transport), namespace, clock: systemClock, random: systemRandom };
-  const session = await openSession({ runtime: "bash", name, ...options }, context);
+  return openSession({ runtime: "bash", name, ...options }, context);
+}
+
+async function sessionWithDaemons(name: string, options: Partial<OpenSessionOptions> = {}) {
+  const session = await open(name, options);
   expect(await session.exec(daemons(name))).toMatchObject({ exitCode: 0 });
   return session;
 }
 
 async function functionWithDaemons(name: string, idleTimeoutSeconds?: number): Promise<void> {
-  const source = { inline: `${daemons(name)}\nhandle() { cat; }`, inlinePath: "main.sh" };
+  const source = {
+    inline: `${daemons(name)}\nhandle() { touch ${directory}/${name}.called; sleep 300; }`,
+    inlinePath: "main.sh",
+  };
   const mode = { function: { handler: "main.handle", ...(idleTimeoutSeconds && { idleTimeoutSeconds }) } };
   await cluster.create<Run>(runs, { metadata: { name, namespace }, spec: { runtime: "bash", source, mode } });
   await cluster.until(runs, name, ({ status }) => status?.phase === "Ready" || status?.completionTime !== undefined);
@@ -113,6 +121,16 @@ test("processes survive other commands and the cleanup after other Runs, until t
   await expect.poll(() => survivors("deleted")).toEqual([]);
 });
 
+test("a session that opens right after another was closed starts when the other's processes are gone", async () => {
+  const first = await sessionWithDaemons("first");
+  const lock = `${directory}/lock`;
+  // Like a server that holds its port until SIGKILL.
+  await first.exec(`trap '' TERM; exec 9> ${lock}; flock 9; sleep 300 > /dev/null 2>&1 &`);
+  await first.close();
+  await using next = await open("next");
+  expect(await next.exec(["flock", "--nonblock", lock, "true"])).toMatchObject({ exitCode: 0 });
+});
+
 test("a restarted agent ends the processes of deleted sessions, finishes drains, and keeps live sessions", async () => {
   const [live, draining] = await Promise.all([sessionWithDaemons("live"), sessionWithDaemons("draining")]);
   const orphan = await sessionWithDaemons("orphan");
@@ -134,6 +152,19 @@ test("a restarted agent ends the processes of deleted sessions, finishes drains,
   await expectEnd("draining", "Succeeded");
   await live.close();
   await expectEnd("live", "Succeeded");
+});
+
+test("a restarted agent finishes the drain of a function", async () => {
+  await functionWithDaemons("busy");
+  const { metadata, status } = await cluster.get(runs, "busy");
+  const socketPath = status?.endpoint?.url.replace(/^unix:/, "");
+  const call = request({ socketPath, path: `/runs/${metadata.uid}/call`, method: "POST" }).end();
+  call.on("error", () => {}); // the call ends with the agent
+  await expect.poll(() => existsSync(`${directory}/busy.called`)).toBe(true);
+  await terminate("busy", "Drain");
+  await cluster.until(runs, "busy", (run) => run.status?.phase === "Finalizing");
+  await crash("agent");
+  await expectEnd("busy", "Succeeded");
 });
 
 test("a killed executor is restarted without the processes of its sessions", async () => {
