@@ -1,11 +1,13 @@
 import { dirname, join } from "node:path";
+import { formatDuration } from "#api/duration.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster } from "../cluster/session.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { mcpOpenTimeoutMs, type OpenTimeoutFlags, withOpenTimeout } from "../sessions/opening.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 
-interface Flags extends ClusterFlags {
+interface Flags extends ClusterFlags, OpenTimeoutFlags {
   readonly runtime?: string;
   readonly isolated?: true;
   readonly http?: number;
@@ -37,6 +39,7 @@ export const addMcpConfig: AddCommand = (mcp, env, end) => {
       const [node, componentEntry = ""] = env.entry;
       const krt = join(dirname(componentEntry), "krt.mjs");
       const sandbox = ["--runtime", flags.runtime, ...(flags.isolated ? ["--isolated"] : [])];
+      if (flags.openTimeout !== undefined) sandbox.push("--open-timeout", formatDuration(flags.openTimeout));
       const kruntimes = {
         command: node,
         args: [krt, "mcp", ...sandbox, ...settings.args, "--namespace", namespace],
@@ -46,7 +49,7 @@ export const addMcpConfig: AddCommand = (mcp, env, end) => {
       for (const note of settings.notes) env.err.write(`Note: ${note}\n`);
       end(exitCodes.succeeded);
     });
-  withExamples(withClusterOptions(command), env, "mcp config", [
+  withExamples(withClusterOptions(withOpenTimeout(command, mcpOpenTimeoutMs)), env, "mcp config", [
     ["For the current context", "mcp config --runtime python"],
     ["For another cluster, with a fresh Pod for each client", "mcp config --context staging -n agents --isolated"],
   ]);

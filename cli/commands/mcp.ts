@@ -4,10 +4,11 @@ import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster } from "../cluster/session.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { mcpOpenTimeoutMs, type OpenTimeoutFlags, withOpenTimeout } from "../sessions/opening.ts";
 import { type AddCommand, wholeNumber, withExamples } from "./command.ts";
 import { addMcpConfig } from "./mcp-config.ts";
 
-interface Flags extends ClusterFlags {
+interface Flags extends ClusterFlags, OpenTimeoutFlags {
   readonly isolated?: true;
   readonly runtime: string;
   readonly http?: number;
@@ -32,13 +33,12 @@ export const addMcp: AddCommand = (parent, env, end) => {
       "serve on this port of 127.0.0.1; the token is $KRT_MCP_TOKEN, or made up and shown",
       wholeNumber(0, 65_535),
     )
-    .action(async ({ runtime, http, isolated, ...flags }: Flags) => {
+    .action(async ({ runtime, http, isolated, openTimeout = mcpOpenTimeoutMs, ...flags }: Flags) => {
       await inCluster(flags, env, async (talk) => {
         const { idleTimeoutSeconds, Sandbox } = await import("../mcp/sandbox.ts");
+        const limits = { leaseTimeoutSeconds, idleTimeoutSeconds, openTimeoutMs: openTimeout };
         const createSandbox = () =>
-          new Sandbox(() =>
-            openSession({ runtime, isolation: isolated && "Pod", leaseTimeoutSeconds, idleTimeoutSeconds }, talk),
-          );
+          new Sandbox((options) => openSession({ runtime, isolation: isolated && "Pod", ...limits, ...options }, talk));
         if (http === undefined) {
           const { serveMcpStdio } = await import("../mcp/stdio.ts");
           return serveMcpStdio(createSandbox(), env);
@@ -60,7 +60,7 @@ export const addMcp: AddCommand = (parent, env, end) => {
       });
       end(exitCodes.succeeded);
     });
-  withExamples(withClusterOptions(command), env, "mcp", [
+  withExamples(withClusterOptions(withOpenTimeout(command, mcpOpenTimeoutMs)), env, "mcp", [
     ["Print the configuration for an MCP client", "mcp config --runtime python"],
     ["For a client that starts it", "mcp --runtime python"],
     ["For several clients", "mcp --http 8931"],

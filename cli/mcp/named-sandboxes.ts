@@ -26,12 +26,12 @@ export class NamedSandboxes {
 
   get(name: string): SandboxAccess {
     return {
-      use: async (work) => {
+      use: async (work, onWaiting) => {
         const entry = this.#entries.get(name) ?? this.#add(name);
         entry.cancelExpiry();
         entry.calls++;
         try {
-          return await entry.sandbox.use(work);
+          return await entry.sandbox.use(work, onWaiting);
         } finally {
           entry.calls--;
           if (entry.calls === 0 && this.#entries.get(name) === entry) {

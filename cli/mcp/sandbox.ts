@@ -1,4 +1,5 @@
 import { SessionEndedError } from "#client/sessions/errors.ts";
+import type { OpeningOptions, SessionWaiting } from "#client/sessions/opening.ts";
 import type { Session } from "#client/sessions/session.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
 
@@ -8,20 +9,29 @@ export const idleTimeoutSeconds = 3600;
 /** What the tools need from a sandbox. */
 export type SandboxAccess = Pick<Sandbox, "use">;
 
-/** The session of one MCP client: opened by the first who needs it, anew when it has ended, closed with the client. */
+type OnWaiting = (waiting: SessionWaiting) => void;
+type Open = (options: Pick<OpeningOptions, "signal" | "onWaiting">) => Promise<Session>;
+
+/** The session of one MCP client. The first tool call opens it, or opens another one after it has ended. */
 export class Sandbox {
-  readonly #open: () => Promise<Session>;
+  readonly #open: Open;
   #session: Promise<Session> | undefined;
+  /** Set while a session is being opened. */
+  #opening: AbortController | undefined;
   #isClosed = false;
 
-  constructor(open: () => Promise<Session>) {
+  constructor(open: Open) {
     this.#open = open;
   }
 
-  /** Does some work in the session; files are gone where another one had to be opened. */
-  async use<T>(work: (session: Session) => Promise<T>): Promise<T> {
+  /**
+   * Does some work in the session. If another session had to be opened, the files of the old one are not there.
+   *
+   * @param onWaiting called if this call opens the session, and the session has to wait
+   */
+  async use<T>(work: (session: Session) => Promise<T>, onWaiting: OnWaiting = () => {}): Promise<T> {
     if (this.#isClosed) throw new Error("the client has left");
-    this.#session ??= this.#open();
+    this.#session ??= this.#openSession(onWaiting);
     const used = this.#session;
     let session: Session | undefined;
     try {
@@ -38,7 +48,17 @@ export class Sandbox {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#opening?.abort(new Error("the client has left"));
     const session = await this.#session?.catch(() => undefined);
     await session?.close();
+  }
+
+  async #openSession(onWaiting: OnWaiting): Promise<Session> {
+    this.#opening = new AbortController();
+    try {
+      return await this.#open({ signal: this.#opening.signal, onWaiting });
+    } finally {
+      this.#opening = undefined;
+    }
   }
 }

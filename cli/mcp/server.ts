@@ -1,24 +1,16 @@
 import { McpServer, type ServerContext } from "@modelcontextprotocol/server";
 import { z } from "zod";
+import { describeWaiting } from "#client/sessions/opening.ts";
 import type { Session } from "#client/sessions/session.ts";
 import type { Clock } from "#kube/ports.ts";
 import { reportProgress } from "./progress.ts";
 import { maxPageBytes, readForModel } from "./read-file.ts";
+import { commandArguments, describeFailure, runCommand } from "./run-command.ts";
 import type { SandboxAccess } from "./sandbox.ts";
 
 export interface McpServerDeps {
   readonly version: string;
   readonly clock: Clock;
-}
-
-/** The most characters of one output stream that a model gets. The middle of longer output is omitted. */
-const maxOutputLength = 50_000;
-
-function short(text: string): string {
-  if (text.length <= maxOutputLength) return text;
-  const half = maxOutputLength / 2;
-  // A cut can split a surrogate pair, and strict JSON parsers reject half of one.
-  return `${text.slice(0, half)}\n... ${text.length - maxOutputLength} characters left out ...\n${text.slice(-half)}`.toWellFormed();
 }
 
 const textResult = (text: string, isError = false) => ({ content: [{ type: "text" as const, text }], isError });
@@ -37,9 +29,12 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
     let status = "opening the sandbox";
     const stopProgress = reportProgress(context, clock, () => status);
     try {
-      return await sandbox.use((session) => {
+      const begin = (session: Session) => {
         status = activity;
         return work(session);
+      };
+      return await sandbox.use(begin, (waiting) => {
+        status = describeWaiting(waiting);
       });
     } finally {
       stopProgress();
@@ -51,24 +46,15 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
     "run_command",
     {
       title: "Run a command",
-      description: "Runs a text in the shell of the sandbox, and gives exit code, standard output and standard error.",
-      inputSchema: z.object({
-        command: z.string().min(1),
-        directory: path.optional(),
-        input: z.string().optional().describe("standard input"),
-        timeoutSeconds: z.number().positive().max(86_400).optional(),
-      }),
+      description:
+        "Runs a command in bash, or in sh if the sandbox has no bash. Returns the exit code, standard output and standard error. " +
+        "Each call starts a new shell. To start a server, redirect its output to a file and end the command with &.",
+      inputSchema: commandArguments,
     },
-    async ({ command, directory, input, timeoutSeconds }, context) => {
-      const timeoutMs = timeoutSeconds === undefined ? undefined : Math.ceil(timeoutSeconds * 1000);
-      const options = { directory, input, timeoutMs, signal: context.mcpReq.signal };
-      const { exitCode, stdout, stderr, message } = await use(context, "running the command", (session) =>
-        session.exec(command, options),
-      );
-      const parts = [`exit code ${exitCode}${message === undefined ? "" : `: ${message}`}`];
-      if (stdout !== "") parts.push(`standard output:\n${short(stdout)}`);
-      if (stderr !== "") parts.push(`standard error:\n${short(stderr)}`);
-      return textResult(parts.join("\n"), exitCode !== 0);
+    async (given, context) => {
+      const run = (session: Session) => runCommand(session, given, context.mcpReq.signal);
+      const { text, isError } = await use(context, "running the command", run).catch(describeFailure);
+      return textResult(text, isError);
     },
   );
   server.registerTool(

@@ -11,6 +11,8 @@ export interface OpenTimeoutFlags {
 
 /** Long enough for a new Pod to pull its image. */
 export const defaultOpenTimeoutMs = 120_000;
+/** Many MCP clients abandon a request after 60 seconds, and the model should get the reason before that. */
+export const mcpOpenTimeoutMs = 45_000;
 
 export const withOpenTimeout = (command: Command, defaultMs = defaultOpenTimeoutMs): Command =>
   command.option(

@@ -60,6 +60,11 @@ test("a client of an earlier revision that starts krt mcp has a sandbox until it
   expect(await call("read_file", { path: "src/a.sh", offset: 5 })).toEqual({ text: "hello; exit 3", isError: false });
   expect((await call("list_files", {})).text).toBe("src/");
   expect(await call("read_file", { path: "none" })).toMatchObject({ isError: true });
+  expect((await call("run_command", { command: String.raw`echo 'a\nb' {1..2}` })).text).toContain("a\\nb 1 2");
+  expect(await call("run_command", { command: "echo before; sleep 600", timeoutSeconds: 3 })).toEqual({
+    text: "the command exceeded its timeout and was stopped\nstandard output:\nbefore\n",
+    isError: true,
+  });
   await client.close();
   await allClosed();
 });
@@ -81,7 +86,7 @@ test("a client of the current revision starts krt from the printed configuration
 
 async function overHttp() {
   const place = { client: createClient(cluster.transport), namespace, clock: systemClock, random: systemRandom };
-  const createSandbox = () => new Sandbox(() => openSession({ runtime: "bash" }, place));
+  const createSandbox = () => new Sandbox((options) => openSession({ runtime: "bash", ...options }, place));
   const clock = new VirtualClock();
   const server = await serveMcpHttp({
     version: "1",
@@ -236,4 +241,41 @@ test("read_file returns images as images, describes other binary files and never
   expect(await read("euro", 49_999)).toEqual(text(/^€$/));
   await server.close();
   await allClosed();
+});
+
+test("a sandbox that finds no Pod reports why, and leaves no session behind after its deadline or its client", async () => {
+  const { artifactStore: _, ...spec } = bashRuntime().spec;
+  await cluster.create(runtimes, { metadata: { name: "empty", namespace }, spec: { ...spec, replicas: 0 } });
+  const start = async (...flags: string[]) => {
+    const client = new V1Client(clientInfo);
+    const args = [
+      programOf("krt"),
+      "mcp",
+      "-r",
+      "empty",
+      "--kubeconfig",
+      join(cluster.directory, "kubeconfig"),
+      ...flags,
+    ];
+    await client.connect(new V1StdioTransport({ command: process.execPath, args }));
+    return client;
+  };
+  const hasty = await start("--open-timeout", "1ms");
+  expect(await textOf(hasty.callTool({ name: "list_files", arguments: {} }))).toEqual({
+    text: expect.stringContaining("was not ready after 1ms"),
+    isError: true,
+  });
+  await hasty.close();
+
+  const leaving = await start();
+  const progress: string[] = [];
+  const onprogress = ({ message = "" }: { message?: string | undefined }) => void progress.push(message);
+  leaving.callTool({ name: "list_files", arguments: {} }, undefined, { onprogress }).catch(() => {});
+  await expect.poll(() => progress.join()).toMatch(/is waiting \(\w+\)/);
+  await leaving.close();
+  const phases = async () =>
+    (await cluster.client.of(runs).list({ namespace })).items.flatMap(({ spec, status }) =>
+      spec.runtime === "empty" ? [status?.phase] : [],
+    );
+  await expect.poll(phases).toEqual(["Cancelled", "Cancelled"]);
 });
