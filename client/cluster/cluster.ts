@@ -37,7 +37,7 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Opens a sandbox on a warm Pod, and waits until it is there. `await using` ends it with the block.
    *
-   * @throws StatusError for a refusal, SessionEndedError when it never opened
+   * @throws StatusError for a refusal, SessionEndedError when it never opened, SessionOpenTimeoutError
    */
   openSession(options: OpenSessionOptions): Promise<Session>;
   /** Connects to a session that was opened before. @throws StatusError for a refusal, SessionEndedError */

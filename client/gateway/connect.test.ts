@@ -115,7 +115,7 @@ test("a session that never opens says why, and is not left behind", async () => 
     task({}),
   );
   await expect(client.openSession({ runtime: "bash" })).rejects.toThrow("session a is Failed: no source");
-  expect(said(asked)).toEqual(["POST /sessions", "GET /sessions/a?wait=10s", "DELETE /tasks/a"]);
+  expect(said(asked)).toEqual(["POST /sessions", "GET /sessions/a?wait=1s", "DELETE /tasks/a"]);
 });
 
 test("a value that JSON cannot say is not sent as an empty body", async () => {

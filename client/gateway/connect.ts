@@ -9,6 +9,7 @@ import { ConnectedSession } from "#client/sessions/connected.ts";
 import { SessionEndedError } from "#client/sessions/errors.ts";
 import { SessionLine } from "#client/sessions/line.ts";
 import { type OpenSessionOptions, sessionRun } from "#client/sessions/open.ts";
+import { checkOpeningOptions, finishOpening, type SessionStatus } from "#client/sessions/opening.ts";
 import type { Sandbox } from "#client/sessions/sandbox.ts";
 import { systemClock as clock } from "#kube/system-clock.ts";
 import { systemRandom as random } from "#kube/system-random.ts";
@@ -40,7 +41,7 @@ export interface GatewayClient extends Pick<Cluster, "callFunction" | "streamFun
   wait(name: string, signal?: AbortSignal): Promise<Task>;
   /** Downloads an artifact in place of the file, which is there whole or not at all. @throws ArtifactDamagedError */
   download(task: Task, artifact: string, path: string): Promise<void>;
-  /** Opens a sandbox on a warm Pod. @throws SessionEndedError when it never opened */
+  /** Opens a sandbox on a warm Pod. @throws SessionEndedError when it never opened, SessionOpenTimeoutError */
   openSession(
     options: Omit<OpenSessionOptions, "name" | "labels" | "annotations">,
   ): Promise<Sandbox & { readonly name: string }>;
@@ -62,9 +63,15 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
   const { at } = tasks;
   const wait = (name: string, signal?: AbortSignal) => tasks.until(at`/tasks/${name}`, () => false, signal);
 
-  async function join(name: string, signal: AbortSignal | undefined) {
+  async function join(name: string, signal: AbortSignal, onStatus: (status: SessionStatus) => void) {
     const path = at`/sessions/${name}`;
-    const opened = await tasks.until(path, isOpen, signal);
+    let hasReason = false;
+    const observe = (task: Task) => {
+      onStatus(task);
+      hasReason = task.reason !== undefined;
+      return isOpen(task);
+    };
+    const opened = await tasks.until(path, observe, signal, () => !hasReason);
     if (opened.done) throw new SessionEndedError(whyEnded(opened));
     const { openWebSocket } = await import("#kube/web-socket.ts");
     const url = place.url.replace(/^http/, "ws").replace(/\/$/, "") + at`/sessions/${name}/connect`;
@@ -82,7 +89,7 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
       open: async (signal) => openWebSocket({ ...target, headers: await headers(), signal }),
       whyOver: () => tasks.ask({ method: "GET", path }).then((now) => (isOpen(now) ? undefined : whyEnded(now))),
     });
-    await line.connected;
+    await line.whenConnected(signal);
     return Object.assign(new ConnectedSession(line, random, () => tasks.ask({ method: "DELETE", path })), { name });
   }
 
@@ -108,9 +115,12 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
       }
     },
     async openSession(options) {
+      checkOpeningOptions(options);
       const { name } = await tasks.create("session", sessionRun(options).spec, { signal: options.signal });
-      return join(name, options.signal).catch((error: unknown) =>
-        tasks.cancelQuietly(name).then(() => Promise.reject(error)),
+      return finishOpening(
+        { name, connect: (signal, onStatus) => join(name, signal, onStatus), cancel: () => tasks.cancelQuietly(name) },
+        options,
+        clock,
       );
     },
     callFunction: (name, input, options) => callWithValue(gateway, { namespace, name }, input, options),

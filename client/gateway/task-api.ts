@@ -8,7 +8,7 @@ import type { Gateway, GatewayRequest } from "./gateway.ts";
 import { withRetries } from "./retry.ts";
 
 /** How long the gateway holds a poll. Envoy's default timeout is 15 seconds, and many load balancers use 30. */
-const pollQuery = "?wait=10s";
+const pollSeconds = 10;
 /** A connection that is silent for this long counts as broken. */
 const idleTimeoutMs = 45_000;
 /** A gateway that was never reached probably has a wrong address or CA, and cleaning up must not delay an error for long. */
@@ -38,12 +38,25 @@ export class TaskApi {
     return this.#retry(() => this.#json(request), request.signal);
   }
 
-  /** Polls a task or a session until the condition holds or it has ended. */
-  async until(path: string, holds: (task: Task) => boolean, signal?: AbortSignal): Promise<Task> {
+  /**
+   * Polls a task or a session until the condition holds or it has ended.
+   *
+   * @param isUrgent whether the next poll should be short, because the caller is waiting for a change that does not end a poll
+   */
+  async until(
+    path: string,
+    holds: (task: Task) => boolean,
+    signal?: AbortSignal,
+    isUrgent = () => false,
+  ): Promise<Task> {
     for (;;) {
       // A retry does not wait, so it also succeeds behind a proxy whose timeout is shorter than the poll.
       const poll = (failures: number) =>
-        this.#json({ method: "GET", path: failures === 0 ? path + pollQuery : path, signal });
+        this.#json({
+          method: "GET",
+          path: failures === 0 ? `${path}?wait=${isUrgent() ? 1 : pollSeconds}s` : path,
+          signal,
+        });
       const task = await this.#retry(poll, signal);
       if (task.done || holds(task)) return task;
     }

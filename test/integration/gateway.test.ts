@@ -220,6 +220,24 @@ test("the library needs no more than address and token for tasks, artifacts, fun
   expect((await remote.wait(session.name)).phase).toBe("Succeeded");
 });
 
+test("a session that finds no Pod reports why through the gateway, and its signal cancels it", async () => {
+  const { artifactStore: _, ...spec } = bashRuntime().spec;
+  await cluster.create(runtimes, { metadata: { name: "empty", namespace }, spec: { ...spec, replicas: 0 } });
+  await using remote = connectGateway({ ...address, token });
+  const stop = new AbortController();
+  let name = "";
+  const opening = remote.openSession({
+    runtime: "empty",
+    signal: stop.signal,
+    onWaiting(waiting) {
+      name = waiting.name;
+      stop.abort(new Error(waiting.reason));
+    },
+  });
+  await expect(opening).rejects.toThrow("NoReadyPods");
+  expect((await remote.wait(name)).phase).toBe("Cancelled");
+});
+
 test("a browser connects to a session with its token as a subprotocol, and nobody does without one", async () => {
   await using remote = connectGateway({ ...address, token });
   await using session = await remote.openSession({ runtime: "bash" });

@@ -4,10 +4,20 @@ import asyncio
 import os
 import socket
 from collections.abc import Iterator
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
-from kruntimes import CommandResult, OperationError, Session, SessionEndedError, connect, connect_async
+from kruntimes import (
+    CommandResult,
+    OperationError,
+    Session,
+    SessionEndedError,
+    SessionOpenTimeoutError,
+    Task,
+    connect,
+    connect_async,
+)
 from websockets.sync.client import ClientConnection
 
 
@@ -89,3 +99,21 @@ def test_asynchronous_commands_and_the_artifacts_of_a_closed_session(tmp_path: P
 
     asyncio.run(work())
     assert (tmp_path / "a").read_text() == "kept\n"
+
+
+def test_a_session_on_a_full_runtime_reports_why_and_is_cancelled_when_its_creator_gives_up() -> None:
+    waiting: list[Task] = []
+
+    def interrupt(session: Task) -> None:
+        waiting.append(session)
+        raise KeyboardInterrupt
+
+    with connect() as cluster, ExitStack() as held:
+        with pytest.raises(KeyboardInterrupt):
+            for _ in range(100):
+                held.enter_context(cluster.open_session("bash", on_waiting=interrupt))
+        assert waiting[0].reason == "InsufficientCapacity"
+        assert cluster.wait(waiting[0].name).phase == "Cancelled"
+        with pytest.raises(SessionOpenTimeoutError) as late:
+            cluster.open_session("bash", open_timeout=0.01)
+        assert cluster.wait(str(late.value).split()[1]).phase == "Cancelled"

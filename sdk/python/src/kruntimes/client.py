@@ -8,7 +8,7 @@ import os
 import uuid
 from time import sleep
 from collections.abc import Iterator, Callable, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from types import TracebackType
 from typing import Any, TypeVar
 
@@ -16,8 +16,9 @@ import httpx
 
 from . import framing, places, requests
 from .session import Session
-from .errors import KruntimesError, NotConfiguredError, SessionEndedError, TaskFailedError, UnreachableError
+from .errors import KruntimesError, NotConfiguredError, TaskFailedError, UnreachableError
 from .models import LogLine, Task, task_of
+from .opening import Opening, warn_waiting
 from .retries import FIRST_CONTACT_TIMEOUT, RETRY_TIMEOUT, Backoff, is_retryable
 
 T = TypeVar("T")
@@ -101,16 +102,33 @@ class Cluster:
         return task_of(self._json(requests.cancel(self.namespace, name)))
 
     def open_session(
-        self, runtime: str, *, env: Mapping[str, str] | None = None, idle_timeout: int = 3600, isolated: bool = False
+        self,
+        runtime: str,
+        *,
+        env: Mapping[str, str] | None = None,
+        idle_timeout: int = 3600,
+        isolated: bool = False,
+        open_timeout: float | None = None,
+        on_waiting: Callable[[Task], None] = warn_waiting,
     ) -> Session:
-        """Opens a sandbox on a warm Pod, with `isolated` on a fresh one of its own. It ends with its `with` block, or when
-        nothing was asked of it for `idle_timeout` seconds. Raises `SessionEndedError` when it never opened."""
-        now = task_of(self._json(requests.open_session(self.namespace, runtime, env or {}, idle_timeout, isolated)))
-        while now.phase != "Ready":
-            if now.done:
-                raise SessionEndedError(f"session {now.name} is {now.phase}: {now.message}")
-            now = task_of(self._json(requests.session(self.namespace, now.name, wait=True)))
-        return Session(now.name, self._place, self._json)
+        """Opens a sandbox on a warm Pod, or on a fresh Pod if `isolated` is set.
+
+        The session ends with its `with` block, or after `idle_timeout` seconds without an operation. If it has to wait,
+        `on_waiting` is called for each new `reason`; the default logs a warning. Raises `SessionOpenTimeoutError` after
+        `open_timeout` seconds, and `SessionEndedError` if the session fails to open. An error or an interrupt cancels it.
+        """
+        opening = Opening(open_timeout, on_waiting)
+        request = requests.open_session(self.namespace, runtime, env or {}, idle_timeout, isolated, opening.key)
+        try:
+            while not opening.is_ready(task_of(self._json(request.waiting(opening.next_wait())))):
+                request = requests.session(self.namespace, opening.name)
+        except BaseException as error:
+            # Otherwise the session would take the next free slot, and nobody would use it.
+            if opening.may_exist_after(error):
+                with suppress(KruntimesError):
+                    self._json_once(requests.cancel(self.namespace, opening.name))
+            raise
+        return Session(opening.name, self._place, self._json)
 
     def call(self, function: str, value: Any = None, *, content_type: str | None = None) -> Any:
         """Calls a function. `bytes` are sent as they are, everything else as JSON; a `CallError` tells what went wrong."""

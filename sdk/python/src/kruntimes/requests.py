@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-import uuid
 from base64 import b64decode
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -28,6 +27,9 @@ class Request:
     params: Mapping[str, str] = field(default_factory=dict)
     headers: Mapping[str, str] = field(default_factory=dict)
     content: bytes = b""
+
+    def waiting(self, duration: str) -> Request:
+        return replace(self, params={**self.params, "wait": duration})
 
     def without_wait(self) -> Request:
         """A retry does not wait, so it also succeeds behind a proxy whose timeout is shorter than the poll."""
@@ -68,7 +70,9 @@ def artifact(namespace: str, name: str, which: str) -> Request:
     return Request("GET", f"{_tasks(namespace)}/{quote(name, safe='')}/artifacts/{quote(which, safe='')}")
 
 
-def open_session(namespace: str, runtime: str, env: Mapping[str, str], idle_timeout: int, isolated: bool) -> Request:
+def open_session(
+    namespace: str, runtime: str, env: Mapping[str, str], idle_timeout: int, isolated: bool, key: str
+) -> Request:
     spec = {
         "runtime": runtime,
         "env": [{"name": name, "value": value} for name, value in env.items()],
@@ -76,13 +80,13 @@ def open_session(namespace: str, runtime: str, env: Mapping[str, str], idle_time
         **({"isolation": "Pod"} if isolated else {}),
     }
     path = f"/v1/namespaces/{quote(namespace, safe='')}/sessions"
-    headers = {"idempotency-key": uuid.uuid4().hex, "content-type": "application/json"}
-    return Request("POST", path, {"wait": WAIT}, headers, json.dumps(spec).encode())
+    headers = {"idempotency-key": key, "content-type": "application/json"}
+    return Request("POST", path, {}, headers, json.dumps(spec).encode())
 
 
-def session(namespace: str, name: str, method: str = "GET", wait: bool = False) -> Request:
+def session(namespace: str, name: str, method: str = "GET") -> Request:
     path = f"/v1/namespaces/{quote(namespace, safe='')}/sessions/{quote(name, safe='')}"
-    return Request(method, path, {"wait": WAIT} if wait else {})
+    return Request(method, path)
 
 
 def session_socket(namespace: str, name: str) -> str:
