@@ -1,13 +1,17 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { check } from "./architecture.ts";
+import { checkNpx } from "./npx.ts";
 
-const listed = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "*.ts", "*.tsx"], {
+const listed = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {
   encoding: "utf8",
 });
 const findings = listed
-  .split("\n")
-  .filter((file) => file !== "" && existsSync(file))
-  .flatMap((file) => check(file, readFileSync(file, "utf8")));
+  .split("\0")
+  .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile())
+  .flatMap((file) => {
+    const text = readFileSync(file, "utf8");
+    return [...(/\.tsx?$/.test(file) ? check(file, text) : []), ...checkNpx(file, text)];
+  });
 for (const { file, line, message } of findings) console.error(`${file}:${line}: ${message}`);
 process.exitCode = findings.length === 0 ? 0 : 1;
