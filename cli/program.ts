@@ -21,6 +21,7 @@ import { addWait } from "./commands/wait.ts";
 import { addWorkflow } from "./commands/workflow.ts";
 import type { Environment } from "./environment.ts";
 import { type ExitCode, exitCodeMeanings } from "./exit-codes.ts";
+import { acceptGlobalFlags } from "./global-flags.ts";
 import { addDown } from "./local/down.ts";
 import { addPod } from "./local/pod.ts";
 import { addReset } from "./local/reset.ts";
@@ -111,5 +112,6 @@ export function createProgram(env: Environment, end: (code: ExitCode) => void): 
   local.showHelpAfterError(`     See ${env.invokedAs} local --help.`);
   for (const add of [addLocalRun, addUp, addDown, addStatus, addPod, addReset]) add(local, env, end);
   refuseOthers(local, env, "local", {});
+  acceptGlobalFlags(program, env);
   return program;
 }

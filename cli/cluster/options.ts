@@ -1,4 +1,4 @@
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 
 /** How a command finds its cluster: the flags of kubectl. */
 export interface ClusterFlags {
@@ -7,13 +7,18 @@ export interface ClusterFlags {
   readonly namespace?: string;
 }
 
-/** Adds the flags that choose cluster and namespace. */
+/** The flags that select the cluster and the namespace. */
+export const clusterOptions = (): readonly Option[] => [
+  new Option("-n, --namespace <name>", "namespace (default: that of the context)"),
+  new Option("--context <name>", "context of the kubeconfig (default: the current one)"),
+  new Option(
+    "--kubeconfig <file>",
+    "kubeconfig (default: $KUBECONFIG, ~/.kube/config, or the service account of a Pod)",
+  ),
+];
+
+/** Adds the flags that select the cluster and the namespace. */
 export function withClusterOptions(command: Command): Command {
-  return command
-    .option("-n, --namespace <name>", "namespace (default: that of the context)")
-    .option("--context <name>", "context of the kubeconfig (default: the current one)")
-    .option(
-      "--kubeconfig <file>",
-      "kubeconfig (default: $KUBECONFIG, ~/.kube/config, or the service account of a Pod)",
-    );
+  for (const option of clusterOptions()) command.addOption(option);
+  return command;
 }

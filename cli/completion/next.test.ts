@@ -33,6 +33,12 @@ const kinds: Record<string, string | undefined> = {
   "get -o": "format",
   "run --file": "file",
   "run --": "file",
+  "-n": "namespace",
+  "--context=": "context",
+  "-n team workflow --context prod watch": "workflowRun",
+  "run grep -n": "file",
+  "session exec lab -n": "namespace",
+  "session exec lab grep -n": "file",
   "run -- get": "file",
   "workflow run --filename": "file",
   "local pod kill": "pod",
@@ -48,6 +54,17 @@ test("where the names are asked for, and which stand there already", () => {
     cluster: { namespace: "team", kubeconfig: "/x" },
   });
 });
+
+test.each(["-n team", "-nteam", "-n=team", "--namespace=team"])(
+  "%s before the command selects the namespace",
+  (flag) => {
+    expect(next(`${flag} --context=a=b get`)).toMatchObject({
+      kind: "run",
+      cluster: { namespace: "team", context: "a=b" },
+    });
+    expect(next(flag).words).toContain("workflow");
+  },
+);
 
 test("each argument of each command is of a known kind", () => {
   const unknown: string[] = [];

@@ -57,6 +57,9 @@ export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
   "local pod kill": ["pod"],
 };
 
+/** Commands that run a program, and the number of their arguments up to its name. Later words belong to that program. */
+const argumentsUpToProgram: Readonly<Record<string, number>> = { run: 1, "session exec": 2 };
+
 /** What the values of flags are; those that are not here are free. */
 const flagKinds: Readonly<Record<string, WordKind>> = {
   "--namespace": "namespace",
@@ -83,6 +86,8 @@ export interface Next {
   readonly cluster: ClusterFlags & { readonly stateDir?: string };
 }
 
+const programArguments: Next = { words: [], kind: "file", taken: [], cluster: {} };
+
 /** Reads the words before the one that is completed. Pure. */
 export function nextOf(program: Command, before: readonly string[]): Next {
   let command = program;
@@ -93,17 +98,15 @@ export function nextOf(program: Command, before: readonly string[]): Next {
   for (let at = 0; at < before.length; at++) {
     const word = before[at] ?? "";
     // What follows is the program's that is run.
-    if (word === "--") return { words: [], kind: "file", taken: [], cluster: clusterOf(flags) };
+    if (word === "--") return programArguments;
     if (word.startsWith("-")) {
-      const [name = "", inline] = word.split("=", 2);
+      const [name, inline] = splitFlag(word);
       const option = command.options.find(({ short, long }) => short === name || long === name);
       const long = option?.long ?? name;
       seen.add(long);
-      if (option === undefined || inline !== undefined || !(option.required || option.optional)) {
-        if (inline !== undefined) flags.set(long, inline);
-        continue;
-      }
-      const value = before[++at];
+      if (option === undefined || !(option.required || option.optional)) continue;
+      // Bash completes what follows `--flag=` as a separate word.
+      const value = inline === "" && at === before.length - 1 ? undefined : (inline ?? before[++at]);
       if (value === undefined) return afterFlag(long, path, clusterOf(flags));
       flags.set(long, value);
       continue;
@@ -111,6 +114,7 @@ export function nextOf(program: Command, before: readonly string[]): Next {
     const next = args.length > 0 ? undefined : subcommand(command, word);
     if (next === undefined) {
       args.push(word);
+      if (args.length === argumentsUpToProgram[path.join(" ")]) return programArguments;
       continue;
     }
     command = next;
@@ -121,10 +125,16 @@ export function nextOf(program: Command, before: readonly string[]): Next {
   const kind = kinds[args.length] ?? (isList ? kinds.at(-1) : undefined);
   const names =
     args.length > 0 ? [] : command.commands.map((one) => one.name()).filter((name) => !name.startsWith("_"));
-  const more = command.options.flatMap(({ long, variadic }) =>
-    long == null || (seen.has(long) && !variadic) ? [] : [long],
+  const more = command.options.flatMap(({ long, variadic, hidden }) =>
+    long == null || hidden || (seen.has(long) && !variadic) ? [] : [long],
   );
   return { words: [...names, ...more], kind, taken: args, cluster: clusterOf(flags) };
+}
+
+/** Splits `--flag=value`, `-n=value` and `-nvalue`. */
+function splitFlag(word: string): readonly [name: string, value?: string] {
+  const [, name = word, value] = /^(--[^=]+(?==)|-[^-](?=.))=?(.*)$/s.exec(word) ?? [];
+  return value === undefined ? [name] : [name, value];
 }
 
 const subcommand = (command: Command, word: string) =>

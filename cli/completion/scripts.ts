@@ -2,11 +2,18 @@
 export const completionScripts: Readonly<Record<string, string>> = {
   bash: `# eval "$(krt completion bash)"
 _krt_complete() {
-  local word current="\${COMP_WORDS[COMP_CWORD]}"
+  local i word words=() line=$COMP_LINE current="\${COMP_WORDS[COMP_CWORD]}" count=$COMP_CWORD
+  if [[ $current == = ]]; then current= count=$((count + 1)); fi
+  # Bash splits words at = and :, as in --context=arn:aws:eks. Join the parts that have no space between them.
+  for ((i = 0; i < count; i++)); do
+    word=\${COMP_WORDS[i]}
+    if ((i > 0)) && [[ $line == "$word"* ]]; then words[\${#words[@]} - 1]+=$word; else words+=("$word"); fi
+    line=\${line#*"$word"}
+  done
   COMPREPLY=()
   while IFS= read -r word; do
     [[ $word == "$current"* ]] && COMPREPLY+=("$word")
-  done < <(krt __complete -- "\${COMP_WORDS[@]:1:COMP_CWORD-1}" 2>/dev/null)
+  done < <(krt __complete -- "\${words[@]:1}" 2>/dev/null)
 }
 complete -o default -F _krt_complete krt
 `,

@@ -46,7 +46,7 @@ function shell(name: string): string {
 const shells: Record<string, (line: string) => Promise<string[]>> = {
   async bash(line) {
     const script = `eval "$(krt completion bash)"
-      COMP_WORDS=(${line.endsWith(" ") ? `${line}''` : line}); COMP_CWORD=$(( \${#COMP_WORDS[@]} - 1 ))
+      COMP_LINE='${line}'; COMP_WORDS=(${line.replaceAll("=", " = ")} ${line.endsWith(" ") ? "''" : ""}); COMP_CWORD=$(( \${#COMP_WORDS[@]} - 1 ))
       _krt_complete; printf '%s\\n' "\${COMPREPLY[@]}"`;
     return lines((await run(shell("bash"), ["--norc", "-c", script], { env })).stdout);
   },
@@ -84,6 +84,7 @@ const cases: Record<string, string> = {
   "krt work": "workflow",
   "krt get hel": "hello-world",
   "krt logs -n default hel": "hello-world",
+  "krt --namespace=default workflow --context krt-local run rel": "release-notes",
   "krt workflow run rel": "release-notes",
   "krt list --runtime b": "bash",
   "krt explain ExitN": "ExitNonZero",
