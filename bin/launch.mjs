@@ -22,18 +22,19 @@ export async function launch(name) {
     console.error(`${reason}, and the package ${nodePackage} is not installed.`);
     process.exit(1);
   }
-  handOver(node);
+  handOver(node, name);
 }
 
 /** Runs the same command line with another Node, and ends as it ends. */
-function handOver(node) {
+function handOver(node, name) {
   const stdio = process.send === undefined ? "inherit" : ["inherit", "inherit", "inherit", "ipc"];
   const child = spawn(node, [...process.execArgv, ...process.argv.slice(1)], { stdio });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"]) {
     process.on(signal, () => {
       // What is typed on the terminal reaches both, and a second Ctrl-C has a meaning of its own.
-      if (!(signal === "SIGTERM" || signal === "SIGUSR2") && isInForeground()) return;
-      child.kill(signal);
+      if (signal === "SIGTERM" || signal === "SIGUSR2" || !isInForeground()) child.kill(signal);
+      // But `kill -INT` reaches only this process. krt treats SIGALRM as a SIGINT unless it has already received one.
+      else if (signal === "SIGINT" && name === "krt") child.kill("SIGALRM");
     });
   }
   child.on("error", (error) => {

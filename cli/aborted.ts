@@ -1,3 +1,7 @@
+/** Whether an interrupt was caused by one of these signals of the operating system. */
+export const wasAbortedBy = ({ reason }: AbortSignal, ...names: readonly NodeJS.Signals[]): boolean =>
+  reason instanceof Error && names.some((name) => name === reason.message);
+
 /** Resolves when the signal is aborted. */
 export function aborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {

@@ -1,40 +1,62 @@
-import { CommanderError } from "commander";
+import { type Command, CommanderError } from "commander";
 import type { Environment } from "./environment.ts";
 import { CliError, errorLines } from "./errors.ts";
 import { type ExitCode, exitCodes } from "./exit-codes.ts";
+import { gracePeriodOf } from "./grace-periods.ts";
 import { formatProblems, ManifestError } from "./manifests/problem.ts";
 import { forPeople } from "./output/for-people.ts";
 import { createProgram } from "./program.ts";
 import { systemEnvironment } from "./system/environment.ts";
+import { exitAfterInterrupt, flushOutput } from "./system/exit.ts";
+import { watchInterrupts } from "./system/interrupts.ts";
 
 /**
- * `krt`.
+ * Runs `krt` and ends the process.
  *
- * @param argv arguments behind the name of the program
- * @returns the exit code; nothing that was started is left when it resolves
+ * @param argv the arguments after the name of the program
  */
-export function main(argv: readonly string[]): Promise<ExitCode> {
-  return runCommand(argv, systemEnvironment());
+export async function main(argv: readonly string[]): Promise<never> {
+  const interrupts = watchInterrupts();
+  const onStart = (path: string) => interrupts.setGracePeriod(gracePeriodOf(path));
+  const code = await runCommand(argv, systemEnvironment(interrupts), onStart);
+  await flushOutput();
+  return interrupts.signal.aborted ? exitAfterInterrupt(code) : process.exit(code);
 }
 
-/** The same, in any environment. */
-export async function runCommand(argv: readonly string[], world: Environment): Promise<ExitCode> {
+const wordsOf = (command: Command): string[] => (command.parent ? [...wordsOf(command.parent), command.name()] : []);
+
+/**
+ * Runs a command line in any environment.
+ *
+ * @param onStart called with the words of the command, such as `session exec`, before the command runs
+ */
+export async function runCommand(
+  argv: readonly string[],
+  world: Environment,
+  onStart?: (path: string) => void,
+): Promise<ExitCode> {
   const env = { ...world, out: forPeople(world.out), err: forPeople(world.err) };
   let code: ExitCode = exitCodes.succeeded;
   try {
     await createProgram(env, (ended) => {
       code = ended;
-    }).parseAsync(argv, { from: "user" });
+    })
+      .hook("preAction", (_, command) => onStart?.(wordsOf(command).join(" ")))
+      .parseAsync(argv, { from: "user" });
     return code;
   } catch (error) {
     return report(error, env);
   }
 }
 
+/** A request that an interrupt has aborted fails with an error that wraps the reason. */
+const isCausedBy = (error: unknown, reason: unknown): boolean =>
+  error === reason || (error instanceof Error && isCausedBy(error.cause, reason));
+
 function report(error: unknown, env: Environment): ExitCode {
   // Commander has said what there is to say; help and version are no errors.
   if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.succeeded : exitCodes.usage;
-  if (env.interrupted.aborted && error === env.interrupted.reason) return exitCodes.interrupted;
+  if (env.interrupted.aborted && isCausedBy(error, env.interrupted.reason)) return exitCodes.interrupted;
   if (error instanceof ManifestError) {
     const lines = formatProblems(error.problems);
     const count = lines.length === 1 ? "1 problem" : `${lines.length} problems`;

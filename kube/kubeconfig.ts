@@ -25,7 +25,11 @@ export interface KubeconfigChoice {
   readonly file?: string | readonly string[] | undefined;
   /** Context to use; default the current one. */
   readonly context?: string | undefined;
+  readonly contents?: KubeconfigContents | undefined;
 }
+
+/** The content of files that the caller has already read, by path. Any other file is read synchronously. */
+export type KubeconfigContents = ReadonlyMap<string, Buffer>;
 
 /** A kubeconfig that is no YAML: the message has the file and the place. */
 export class NoYamlError extends Error {
@@ -43,7 +47,7 @@ export function loadClusterAccess(
   choice: KubeconfigChoice = {},
   env: Readonly<Record<string, string | undefined>> = process.env,
 ): ClusterAccess {
-  return clusterAccess(readKubeconfig(filesOf(choice, env)), choice.context, env);
+  return clusterAccess(readKubeconfig(filesOf(choice, env), choice.contents), choice.context, env);
 }
 
 const filesOf = ({ file }: KubeconfigChoice, env: Readonly<Record<string, string | undefined>>): readonly string[] => {
@@ -52,13 +56,13 @@ const filesOf = ({ file }: KubeconfigChoice, env: Readonly<Record<string, string
 };
 
 /** Files as one kubeconfig. @throws Error for one that cannot be read */
-export function readKubeconfig(files: readonly string[]): Kubeconfig {
-  return mergeKubeconfigs(files.map((file) => ({ file, value: readYaml(file) })));
+export function readKubeconfig(files: readonly string[], contents?: KubeconfigContents): Kubeconfig {
+  return mergeKubeconfigs(files.map((file) => ({ file, value: readYaml(file, contents?.get(file)) })));
 }
 
-function readYaml(file: string): unknown {
+function readYaml(file: string, given: Buffer | undefined): unknown {
   try {
-    const bytes = readFileSync(file);
+    const bytes = given ?? readFileSync(file);
     const content = decodeText(bytes) ?? bytes.toString();
     checkYamlNesting(content);
     return parse(content, { logLevel: "error", stringKeys: true });

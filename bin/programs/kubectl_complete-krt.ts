@@ -1,4 +1,4 @@
 import "./compile-cache.ts";
 
 const { main } = await import("../../cli/main.ts");
-process.exitCode = await main(["__complete", "--kubectl", "--", ...process.argv.slice(2)]);
+await main(["__complete", "--kubectl", "--", ...process.argv.slice(2)]);

@@ -1,3 +1,4 @@
+import { wasAbortedBy } from "../aborted.ts";
 import { clusterError } from "./errors.ts";
 import type { Session } from "./session.ts";
 
@@ -45,7 +46,8 @@ export function onInterrupt(ending: Ending, session: Session, leaving: AbortCont
     if (/^d/i.test(answer ?? "")) leaving.abort();
     else await end();
   };
-  const interrupted = () => void ask();
+  // Only Ctrl-C comes from a user who can answer.
+  const interrupted = () => void (wasAbortedBy(env.interrupted, "SIGTERM", "SIGHUP") ? end() : ask());
   const forget = env.onSecondInterrupt(() => (ended ? leaving.abort() : void end()));
   env.interrupted.addEventListener("abort", interrupted, { once: true });
   if (env.interrupted.aborted) interrupted();

@@ -34,6 +34,7 @@ export async function inCluster<T>(
     env,
   };
   try {
+    env.interrupted.throwIfAborted();
     return await work(session);
   } catch (error) {
     throw error instanceof CliError ? error : await clusterError(error, session);

@@ -1,5 +1,6 @@
 import type { KubeObject } from "#api/meta.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import { wasAbortedBy } from "../aborted.ts";
 import type { Environment } from "../environment.ts";
 import { CliError, errorLines } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -20,8 +21,11 @@ export async function forEachName(
   session: Session,
   work: (name: string) => Promise<ExitCode | undefined>,
 ): Promise<ExitCode> {
+  const { interrupted } = session.env;
   let code: ExitCode = exitCodes.succeeded;
   for (const name of new Set(names.map((text) => bareName(resource, text)))) {
+    // Losing the reader of the output, as in `krt delete A B | head -1`, does not stop the work.
+    if (wasAbortedBy(interrupted, "SIGINT", "SIGTERM", "SIGHUP")) throw interrupted.reason;
     const ended = await attempt(name, session, work);
     if (code === exitCodes.succeeded) code = ended;
   }

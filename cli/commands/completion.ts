@@ -44,8 +44,11 @@ export const addCompletion: AddCommand = (parent, env, end) => {
     )
     .action(async (words: string[], { kubectl }: { readonly kubectl?: true }) => {
       const { candidates } = await import("../completion/candidates.ts");
-      const found = await candidates(nextOf(parent, kubectl ? words.slice(0, -1) : words), env);
-      const lines = kubectl ? forKubectl(found, words.at(-1) ?? "") : found;
+      // For an unfinished `--flag=value`, kubectl expects only the values.
+      const [, flag, unfinished = ""] = /^(--[^=]+=)?(.*)$/s.exec(words.at(-1) ?? "") ?? [];
+      const before = kubectl ? [...words.slice(0, -1), ...(flag === undefined ? [] : [flag])] : words;
+      const found = await candidates(nextOf(parent, before), env);
+      const lines = kubectl ? forKubectl(found, unfinished) : found;
       env.out.write(lines.map((line) => `${line}\n`).join(""));
       end(exitCodes.succeeded);
     });

@@ -35,7 +35,7 @@ export const addMcpConfig: AddCommand = (mcp, env, end) => {
       // Connecting checks the kubeconfig and sends nothing.
       const namespace = await inCluster(flags, env, async (cluster) => cluster.namespace);
       const { clusterSettings } = await import("../mcp/cluster-settings.ts");
-      const settings = clusterSettings(flags, env.variables);
+      const settings = await clusterSettings(flags, env.variables);
       const [node, componentEntry = ""] = env.entry;
       const krt = join(dirname(componentEntry), "krt.mjs");
       const sandbox = ["--runtime", flags.runtime, ...(flags.isolated ? ["--isolated"] : [])];

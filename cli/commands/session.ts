@@ -6,6 +6,7 @@ import { executedRun } from "#client/runs/handle.ts";
 import { type OpenSessionOptions, openSession } from "#client/sessions/open.ts";
 import { onNewReason } from "#client/sessions/opening.ts";
 import { joinSession, type Session, whenReady } from "#client/sessions/session.ts";
+import { aborted } from "../aborted.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster, type Session as Talk } from "../cluster/session.ts";
@@ -138,7 +139,13 @@ export const addSession: AddCommand = (parent, env, end) => {
     .argument("<TO>", "the other side")
     .action(async (from: string, to: string, flags: ClusterFlags) => {
       const ends = parseCopy(from, to);
-      await inSession(ends.name, flags, (session) => copy(env.copies, session, ends, (line) => env.err.write(line)));
+      await inSession(ends.name, flags, async (session) => {
+        // Disconnecting fails the transfer, which then removes its partial file.
+        void aborted(env.interrupted).then(() => session.disconnect());
+        await copy(env.copies, session, ends, (line) => env.err.write(line)).catch((error: unknown) => {
+          throw env.interrupted.reason ?? error;
+        });
+      });
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(cp), env, "session cp", [

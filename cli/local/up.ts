@@ -113,12 +113,13 @@ async function spawnCluster(path: string, env: Environment): Promise<RunningClus
     end = why;
   });
   const deadline = clock.monotonic() + startPatienceMs;
-  while (end === undefined && clock.monotonic() < deadline) {
+  while (end === undefined && clock.monotonic() < deadline && !env.interrupted.aborted) {
     const running = clusterOn(path);
     if (running?.server !== undefined && running.pid === pid) return running;
     await sleep(clock, lookMs);
   }
   machine.signal(pid, "SIGTERM");
+  env.interrupted.throwIfAborted();
   const log = await env.openLogFile(logOf(path), false);
   const details = log.tail(logTail);
   log.close();

@@ -3,6 +3,8 @@ import { kubeconfigFiles, surroundings } from "#client/cluster/connection.ts";
 import { text } from "#kube/kubeconfig/merge.ts";
 import { readKubeconfig } from "#kube/kubeconfig.ts";
 import type { ClusterFlags } from "../cluster/options.ts";
+import { CliError } from "../errors.ts";
+import { readKubeconfigFiles } from "../system/connect.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -19,15 +21,19 @@ const proxyVariables = ["HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy"
  * The arguments and variables with which another `krt` process selects the same cluster as this one, even if it starts in another
  * directory, with an empty environment, or after the current context has changed.
  */
-export function clusterSettings(flags: ClusterFlags, variables: Variables): ClusterSettings {
+export async function clusterSettings(flags: ClusterFlags, variables: Variables): Promise<ClusterSettings> {
   const files = kubeconfigFiles(flags.kubeconfig, { ...surroundings(), env: variables }).map((file) => resolve(file));
   const [first, ...others] = files;
   if (first === undefined) {
     const { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT } = variables;
     return { args: [], env: { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT }, notes: [] };
   }
-  const config = readKubeconfig(files);
+  const config = readKubeconfig(files, await readKubeconfigFiles(files));
   const context = flags.context ?? config.currentContext ?? "";
+  // The caller has connected with this context, so it is missing only if the first read has emptied a pipe.
+  if (!config.contexts.has(context)) {
+    throw new CliError(`the kubeconfig ${files.join(", ")} cannot be read twice`, { advice: "Save it to a file." });
+  }
   const user = config.users.get(text(config.contexts.get(context)?.fields.user) ?? "");
   const hasPlugin = user?.fields.exec !== undefined;
   const proxy = proxyVariables.find((name) => variables[name]);

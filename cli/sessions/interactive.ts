@@ -1,4 +1,5 @@
 import type { SessionCommand } from "#client/sessions/sandbox.ts";
+import { wasAbortedBy } from "../aborted.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -14,6 +15,13 @@ export function requireTerminal({ input, out, invokedAs }: Environment): void {
   });
 }
 
+/** Calls `listener` when `krt` is interrupted, or now if it already was. Returns a function that removes the listener. */
+function whenInterrupted({ interrupted }: Environment, listener: () => void): () => void {
+  if (interrupted.aborted) listener();
+  interrupted.addEventListener("abort", listener, { once: true });
+  return () => interrupted.removeEventListener("abort", listener);
+}
+
 /** Puts the person's terminal through to that of a command, until it ends: every key goes there, Ctrl-C too. */
 export async function putThrough(command: SessionCommand, env: Environment): Promise<ExitCode> {
   const keyboard = env.input.open(true);
@@ -22,10 +30,21 @@ export async function putThrough(command: SessionCommand, env: Environment): Pro
     for await (const keys of keyboard.bytes) await command.write(keys);
   };
   typing().catch(() => {}); // closed below
-  try {
+  const hungUp = Promise.withResolvers<ExitCode>();
+  // When the terminal is closed, the command keeps running so that the user can attach to it again.
+  const stopListening = whenInterrupted(env, () =>
+    wasAbortedBy(env.interrupted, "SIGINT", "SIGTERM") ? command.cancel() : hungUp.resolve(exitCodes.interrupted),
+  );
+  const showing = async () => {
     for await (const { data } of command.output) env.out.write(data);
     return (await command.result).exitCode;
+  };
+  try {
+    return await Promise.race([showing(), hungUp.promise]);
+  } catch (error) {
+    throw env.interrupted.reason ?? error;
   } finally {
+    stopListening();
     forget();
     keyboard.close();
   }
@@ -33,8 +52,7 @@ export async function putThrough(command: SessionCommand, env: Environment): Pro
 
 /** Shows what a command prints until it ends; Ctrl-C ends it. */
 export async function follow(command: SessionCommand, env: Environment, withInput: boolean): Promise<ExitCode> {
-  const stop = () => command.cancel();
-  env.interrupted.addEventListener("abort", stop, { once: true });
+  const stopListening = whenInterrupted(env, () => command.cancel());
   const input = withInput ? env.input.open(false) : undefined;
   const feeding = async () => {
     for await (const piece of input?.bytes ?? []) await command.write(piece);
@@ -49,8 +67,10 @@ export async function follow(command: SessionCommand, env: Environment, withInpu
     const { exitCode, message } = await command.result;
     if (message !== undefined) env.err.write(`krt: ${message}\n`);
     return exitCode;
+  } catch (error) {
+    throw env.interrupted.reason ?? error;
   } finally {
-    env.interrupted.removeEventListener("abort", stop);
+    stopListening();
     input?.close();
   }
 }

@@ -1,8 +1,23 @@
+import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline/promises";
+
+/** Whether a user is at the terminal. A background job must not ask, because reading from the terminal would stop it. */
+export function canAsk(): boolean {
+  if (!process.stdin.isTTY || !process.stderr.isTTY) return false;
+  try {
+    // See proc_pid_stat(5).
+    const [, , group, , , foreground] = readFileSync("/proc/self/stat", "latin1")
+      .replace(/^.*\) /s, "")
+      .split(" ");
+    return foreground === group || foreground === "-1";
+  } catch {
+    return true; // Only Linux has this file.
+  }
+}
 
 /** Asks on the terminal; see `Environment.ask`. */
 export async function ask(question: string, signal?: AbortSignal): Promise<string | undefined> {
-  if (!process.stdin.isTTY || !process.stderr.isTTY || signal?.aborted) return undefined;
+  if (!canAsk() || signal?.aborted) return undefined;
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   // readline would take Ctrl-C for itself.
   lines.on("SIGINT", () => process.kill(process.pid, "SIGINT"));

@@ -1,17 +1,35 @@
+import { readFile } from "node:fs/promises";
 import {
   type Connection,
+  contextNames,
+  kubeconfigFiles,
   NoClusterError,
   openConnection,
   type Surroundings,
   surroundings,
 } from "#client/cluster/connection.ts";
+import type { KubeconfigContents } from "#kube/kubeconfig.ts";
 import type { ConnectChoice } from "../environment.ts";
 import { CliError } from "../errors.ts";
 
-export { contextNames } from "#client/cluster/connection.ts";
-
 /** This process, which people steer by flags. */
 const here = () => ({ ...surroundings(), option: (name: string) => `--${name}`, userAgent: "krt" });
+
+/** A kubeconfig can be a pipe, as in `--kubeconfig <(vault read ...)`, and a synchronous read of it would block signal handlers. */
+export async function readKubeconfigFiles(files: readonly string[]): Promise<KubeconfigContents> {
+  const contents = new Map<string, Buffer>();
+  for (const file of files) {
+    // The code that parses the file tries again and reports the error.
+    const bytes = await readFile(file).catch(() => undefined);
+    if (bytes !== undefined) contents.set(file, bytes);
+  }
+  return contents;
+}
+
+/** The names of the contexts in the kubeconfig. */
+export async function systemContexts(file: string | undefined): Promise<readonly string[]> {
+  return contextNames(file, await readKubeconfigFiles(kubeconfigFiles(file, here())));
+}
 
 /** Connects as kubectl would: `--kubeconfig`, `$KUBECONFIG`, `~/.kube/config`, or the service account of a Pod. */
 export async function systemConnect(
@@ -19,7 +37,9 @@ export async function systemConnect(
   around: Partial<Surroundings> = {},
 ): Promise<Connection> {
   try {
-    return openConnection({ kubeconfig: file, context }, { ...here(), onWarning, ...around });
+    const setting = { ...here(), onWarning, ...around };
+    const kubeconfigContents = await readKubeconfigFiles(kubeconfigFiles(file, setting));
+    return openConnection({ kubeconfig: file, context }, { ...setting, kubeconfigContents });
   } catch (error) {
     if (!(error instanceof NoClusterError)) throw error;
     throw new CliError(error.message, { advice: error.advice, cause: error });

@@ -10,7 +10,7 @@ import { openInBrowser } from "./browser.ts";
 import { systemCopies } from "./copy-files.ts";
 import { systemInput } from "./input.ts";
 import { systemFiles } from "./input-files.ts";
-import { watchInterrupts } from "./interrupts.ts";
+import type { Interrupts } from "./interrupts.ts";
 import { systemMachine } from "./machine.ts";
 import { systemOutput } from "./output.ts";
 import { systemStateDirectories } from "./state-directories.ts";
@@ -18,14 +18,20 @@ import { systemStateDirectories } from "./state-directories.ts";
 /** Directory of this installation. */
 const root = new URL("../../", import.meta.url);
 
-/** The world as it is. Takes over the signals of the process. */
-export function systemEnvironment(): Environment {
-  const interrupts = watchInterrupts();
+/** The world as it is. */
+export function systemEnvironment(interrupts: Interrupts): Environment {
+  // Standard input, a FIFO or a Git server can keep a command waiting forever.
+  const { whileReading } = interrupts;
   const { version } = JSON.parse(readFileSync(new URL("package.json", root), "utf8")) as { version: string };
   return {
     out: systemOutput(process.stdout, process.env),
     err: systemOutput(process.stderr, process.env),
-    files: systemFiles,
+    files: {
+      ...systemFiles,
+      read: (path) => whileReading(systemFiles.read(path)),
+      readInput: () => whileReading(systemFiles.readInput()),
+      actionSource: (...args) => whileReading(systemFiles.actionSource(...args)),
+    },
     input: systemInput(process.stdin),
     copies: systemCopies,
     stateDirectories: systemStateDirectories,
@@ -38,8 +44,8 @@ export function systemEnvironment(): Environment {
     variables: process.env,
     invokedAs: basename(process.argv[1] ?? "").startsWith("kubectl-") ? "kubectl krt" : "krt",
     // Loaded only by those who need a cluster: reading kubeconfigs takes a large library.
-    connect: async (choice) => (await import("./connect.ts")).systemConnect(choice),
-    contexts: async (file) => (await import("./connect.ts")).contextNames(file),
+    connect: (choice) => whileReading(import("./connect.ts").then(({ systemConnect }) => systemConnect(choice))),
+    contexts: async (file) => (await import("./connect.ts")).systemContexts(file),
     downloads: systemDownloadFiles,
     openInBrowser,
     machine: systemMachine(fileURLToPath(new URL("bin/krt.mjs", root))),

@@ -1,43 +1,73 @@
 import type { Cancel } from "#kube/ports.ts";
 import { exitCodes } from "../exit-codes.ts";
+import { defaultGracePeriodMs } from "../grace-periods.ts";
+import { canAsk } from "./ask.ts";
+import { exitAfterInterrupt } from "./exit.ts";
 
 /**
- * One key press can reach us twice: from the terminal, and from a program in front of us that passes it on (npm does). The same signal
- * within this time is the same wish.
+ * One key press can arrive twice: from the terminal, and from a parent that forwards it, as npm does. The same signal within this
+ * time counts once.
  */
 const echoMs = 300;
 
-/** What a stream says when nobody reads it any more: a pipe, and a terminal that was closed. */
+/** The errors of a stream that has lost its reader: a closed pipe and a closed terminal. */
 const readerGone: ReadonlySet<string | undefined> = new Set(["EPIPE", "EIO"]);
 
 export interface Interrupts {
-  /** Aborted by the first signal that asks us to end, or when nobody reads our output any more. */
+  /** Aborted by the first signal, or when the output has lost its reader. The message of the reason is the name of the signal. */
   readonly signal: AbortSignal;
-  /** Calls at the second one, which otherwise ends the process at once. The third one always does. */
+  /** Calls the listener at the second signal, which otherwise ends the process at once. The third signal always does. */
   onSecond(listener: () => void): Cancel;
+  /** Sets how long the command may continue after a signal. */
+  setGracePeriod(ms: number): void;
+  /** Marks the reading of input. A command has nothing to clean up at that point, so a signal ends the process at once. */
+  whileReading<T>(reading: Promise<T>): Promise<T>;
 }
 
-/** Takes over the signals of this process. */
+/** Takes over the signals of this process, and guarantees that the process ends after one, whatever the command is waiting for. */
 export function watchInterrupts(): Interrupts {
   const interrupted = new AbortController();
   let onSecond: (() => void) | undefined;
+  let gracePeriodMs = defaultGracePeriodMs;
+  let reads = 0;
   let count = 0;
   let last: { readonly why: string; readonly at: number } | undefined;
-  const interrupt = (why: string) => {
+  const exit = () => void exitAfterInterrupt(exitCodes.interrupted);
+
+  /** @returns false for an echo */
+  const interrupt = (why: string): boolean => {
     const now = performance.now();
-    if (last?.why === why && now - last.at < echoMs) return;
-    count += 1;
-    if (count > 2 || (count === 2 && onSecond === undefined)) process.exit(exitCodes.interrupted);
+    if (last?.why === why && now - last.at < echoMs) return false;
     last = { why, at: now };
-    if (count === 2) onSecond?.();
+    count += 1;
+    if (reads > 0 || count > 2 || (count === 2 && onSecond === undefined)) exit();
+    else if (count === 2) onSecond?.();
     interrupted.abort(new Error(why));
+    return true;
   };
-  for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(name, () => interrupt(name));
+
+  const onSignal = (name: NodeJS.Signals) => {
+    // The command asks what to do, and the user then decides how long to wait.
+    const isDialog = name === "SIGINT" && onSecond !== undefined && canAsk();
+    if (!interrupt(name) || isDialog) return;
+    setTimeout(() => {
+      if (gracePeriodMs > defaultGracePeriodMs) {
+        process.stderr.write(
+          `krt: stopped waiting ${gracePeriodMs / 1000}s after ${name}; the cleanup may be incomplete\n`,
+        );
+      }
+      exit();
+    }, gracePeriodMs);
+  };
+
+  for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(name, onSignal);
+  // See handOver in bin/launch.mjs.
+  process.on("SIGALRM", () => count === 0 && onSignal("SIGINT"));
   for (const stream of [process.stdout, process.stderr]) {
     stream.on("error", (error: NodeJS.ErrnoException) => {
       if (!readerGone.has(error.code)) throw error;
-      // Each further write fails, too: only the first one is news.
-      if (last === undefined) interrupt("nobody reads the output");
+      // Every further write fails too.
+      if (count === 0) interrupt("nobody reads the output");
     });
   }
   return {
@@ -47,6 +77,16 @@ export function watchInterrupts(): Interrupts {
       return () => {
         if (onSecond === listener) onSecond = undefined;
       };
+    },
+    setGracePeriod(ms) {
+      gracePeriodMs = ms;
+    },
+    whileReading(reading) {
+      if (count > 0) exit();
+      reads += 1;
+      return reading.finally(() => {
+        reads -= 1;
+      });
     },
   };
 }

@@ -6,7 +6,13 @@ import { Gateway } from "#client/gateway/gateway.ts";
 import { findGateway } from "#client/gateway/place.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
-import { type ClusterAccess, loadClusterAccess, NoYamlError, readKubeconfig } from "#kube/kubeconfig.ts";
+import {
+  type ClusterAccess,
+  type KubeconfigContents,
+  loadClusterAccess,
+  NoYamlError,
+  readKubeconfig,
+} from "#kube/kubeconfig.ts";
 import { apiAccess } from "#kube/process/api-access.ts";
 import type { Client } from "#kube/resource.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
@@ -60,6 +66,7 @@ export interface Surroundings {
   option(name: keyof ClusterChoice): string;
   /** Name of the program, which the server's audit log shows. */
   readonly userAgent: string;
+  readonly kubeconfigContents?: KubeconfigContents | undefined;
   /** Told what the server warns of. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
@@ -107,7 +114,7 @@ function accessOf({ kubeconfig, context }: ClusterChoice, around: Surroundings):
   const files = kubeconfigFiles(kubeconfig, around);
   if (files.length === 0) return accessInPod({ context }, around);
   try {
-    return loadClusterAccess({ file: files, context }, around.env);
+    return loadClusterAccess({ file: files, context, contents: around.kubeconfigContents }, around.env);
   } catch (error) {
     if (error instanceof NoYamlError) {
       throw new NoClusterError(
@@ -137,10 +144,10 @@ function accessInPod({ context }: ClusterChoice, { env, tokenDirectory, option }
 }
 
 /** Names of the contexts of all kubeconfig files that count. */
-export function contextNames(file: string | undefined): readonly string[] {
+export function contextNames(file: string | undefined, contents?: KubeconfigContents): readonly string[] {
   return kubeconfigFiles(file, surroundings()).flatMap((one) => {
     try {
-      return [...readKubeconfig([one]).contexts.keys()];
+      return [...readKubeconfig([one], contents).contexts.keys()];
     } catch {
       // Completion of a name is no place to complain about a file.
       return [];
