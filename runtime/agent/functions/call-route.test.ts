@@ -1,6 +1,7 @@
 import { once } from "node:events";
-import { createServer, type ServerResponse } from "node:http";
+import { createServer, get, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { json } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { textMask } from "#runtime/logs/text-mask.ts";
 import { CallFailedError, type FunctionAnswer } from "./call.ts";
@@ -101,4 +102,27 @@ test("a caller of server-sent events gets the items and an error event before th
   };
   await expect(read()).rejects.toThrow("terminated");
   expect(text).toMatch(/^data: 1\n\nevent: error\ndata: {.*"message":"no \*\*\*".*}\n\n$/);
+});
+
+test("repeated headers stay separate in both directions", async () => {
+  const headers = { "set-cookie": ["a=1", "b=2"] };
+  const server = createServer((request, response) => {
+    answerCall(request, response, () => ({
+      call: async (call) => ({
+        contentType: "application/json",
+        headers,
+        body: Buffer.from(JSON.stringify(call.request)),
+      }),
+      mask: String,
+    }));
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, "listening");
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/runs/u/http/`;
+  const [response] = await once(get(url, { headers: { "x-a": ["1", "2, 3"] } }), "response");
+  expect(response.headers).toMatchObject(headers);
+  expect(await json(response)).toMatchObject({
+    headers: { "x-a": "1, 2, 3" },
+    multiValueHeaders: { "x-a": ["1", "2, 3"] },
+  });
 });
