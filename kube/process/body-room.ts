@@ -54,22 +54,3 @@ export interface BodyHeaders {
 /** The memory that a body can need: its announced length, or the limit if it announces none. */
 export const announcedBytes = (headers: BodyHeaders, maxBytes: number): number =>
   headers["transfer-encoding"] === undefined ? Math.min(Number(headers["content-length"] ?? 0), maxBytes) : maxBytes;
-
-/**
- * Takes room for the whole body of a request before any of it is read: for servers whose bodies a library reads. It is free again when the
- * answer has ended.
- *
- * @param maxBytes what a body may have, which is taken for one that does not say its length
- * @returns false when there is none: the request is to be refused
- */
-export function takeRoom(
-  room: BodyRoom,
-  request: { readonly headers: BodyHeaders },
-  response: { once(event: "close", listener: () => void): unknown },
-  maxBytes: number,
-): boolean {
-  const bytes = announcedBytes(request.headers, maxBytes);
-  const share = room.open();
-  response.once("close", share.free);
-  return bytes === 0 || share.grow(bytes);
-}
