@@ -90,6 +90,14 @@ test("all who may see the same share one watch; who may not see it hears nothing
   watches.close();
 });
 
+test("the first list succeeds without a retry", async () => {
+  const ann = new Viewer();
+  await ann.join();
+  await eventually("ann has the list", () => ann.told.length > 0);
+  expect(ann.told).toEqual([{ synced: true }]);
+  watches.close();
+});
+
 test("the watch goes on with the rights of another when the one goes by whose rights it was open", async () => {
   const [ann, bob] = [new Viewer(), new Viewer()];
   const leave = await ann.join();
@@ -129,6 +137,17 @@ test("a viewer whose permissions cannot be checked is removed from the watch", a
   await ann.hears("secret");
   expect(bob.told.at(-1)?.error).toMatchObject({ code: 503, message: "could not check your permissions: slow down" });
   watches.close();
+});
+
+test("a watch without viewers ends as soon as the cluster rejects the last viewer's token", async () => {
+  const [ann, bob] = [new Viewer(), new Viewer()];
+  const [annLeaves, bobLeaves] = [await ann.join(), await bob.join()];
+  await opened();
+  annLeaves();
+  bobLeaves();
+  bob.allowed = false;
+  await clock.elapse(5000);
+  expect(watches.size).toBe(0);
 });
 
 test("when the last one goes the watch stays open for a moment, for whoever comes back", async () => {

@@ -44,12 +44,13 @@ export class SharedWatches {
   async join(client: Client, selection: Selection, tell: (changes: Changes) => void): Promise<Cancel> {
     await requireRights(client, rightsFor(selection));
     const key = JSON.stringify(selection, Object.keys(selection).sort());
-    let watch = this.#watches.get(key);
-    if (watch === undefined) {
-      watch = new SharedWatch(selection, this.#deps, () => this.#watches.delete(key));
-      this.#watches.set(key, watch);
-    }
-    return watch.add(client, tell);
+    const existing = this.#watches.get(key);
+    if (existing !== undefined) return existing.add(client, tell);
+    const watch = new SharedWatch(selection, this.#deps, () => this.#watches.delete(key));
+    this.#watches.set(key, watch);
+    const leave = watch.add(client, tell);
+    watch.start();
+    return leave;
   }
 
   /** Upstream watches that are open. */
@@ -87,6 +88,10 @@ class SharedWatch {
       fieldSelector: fields || undefined,
       transform: (object) => (name === undefined ? shown(resource, object) : object),
     });
+  }
+
+  /** Call this after adding the first viewer, whose permissions the first list needs. */
+  start(): void {
     this.#informer.start(this.#ending.signal);
   }
 
@@ -99,9 +104,10 @@ class SharedWatch {
       if (this.#viewers.delete(viewer)) this.#without(holder);
     };
     const fail = (error: StatusError) => {
-      if (!this.#viewers.has(viewer)) return;
-      leave();
-      tell({ error: error.status });
+      if (this.#viewers.has(viewer)) {
+        leave();
+        tell({ error: error.status });
+      }
       if (this.#last === holder) this.end();
     };
     const cancelReview = reviewPeriodically({ client, clock: this.#deps.clock }, rightsFor(this.#selection), fail);
@@ -124,6 +130,7 @@ class SharedWatch {
   }
 
   end(): void {
+    this.#last = undefined;
     this.#parting();
     this.#ending.abort();
     void this.#relay.close();

@@ -50,8 +50,9 @@ async function currentSession(): Promise<SessionInfo> {
     await storeCookies(await send<OverflowCookies>("POST", refreshPath));
   } catch (error) {
     if (info === undefined) throw error;
-    // The current token works until it expires.
-    return info;
+    // The current token works until it expires. A rejected refresh token is not worth another attempt before that.
+    const { refreshInMs: _, ...withoutRefresh } = info;
+    return isUnauthorized(error) ? withoutRefresh : info;
   }
   return read();
 }
