@@ -16,10 +16,10 @@ const common = {
 const deep = [
   "controllers/workflow-run/{size,actions/storms,actions/retry-scenarios}",
   "extension-api/{logs/follow,logs/leak,pod-logs/shared-stream}",
-  "files/{files,removal}",
+  "lib/files/{files,removal}",
   "runtime/{executor/processes,executor/main,source/system-git,source/git-https,agent/functions/programs}",
   "scripts/{bundle,generate,statecharts-diff}",
-  "stores/s3/store",
+  "lib/stores/s3/store",
   "workflows/script/{shell,shell-differential}",
 ].map((name) => `${name}.test.ts`);
 
@@ -39,7 +39,7 @@ export default defineConfig({
           ...common,
           name: "unit",
           include: [
-            "{api,machines,kube,agent-link,files,stores,workflows,controllers,runtime,webhook,extension-api,gateway,apiserver,client,console,local,cli,scripts}/**/*.test.ts",
+            "{api,machines,kube,lib,workflows,controllers,runtime,webhook,extension-api,gateway,sdk/typescript,console,local,cli,scripts}/**/*.test.ts",
           ],
           exclude: deep,
         },

@@ -1,6 +1,6 @@
-import type { DownloadFiles } from "#client/artifacts/download.ts";
-import type { Connection } from "#client/cluster/connection.ts";
 import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
+import type { DownloadFiles } from "#sdk/artifacts/download.ts";
+import type { Connection } from "#sdk/cluster/connection.ts";
 
 /** One of the streams that people read. */
 export interface Output {

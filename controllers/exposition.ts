@@ -1,5 +1,5 @@
 import type { Controller } from "#kube/controller.ts";
-import type { Metric, Sample } from "#kube/process/metrics.ts";
+import type { Metric, Sample } from "#process/metrics.ts";
 import type { Tally } from "./tally.ts";
 
 const prefix = "kruntimes_controller_";

@@ -8,7 +8,7 @@ import {
   neededFlag,
   parseStrings,
   UsageError,
-} from "#kube/process/flags.ts";
+} from "#process/flags.ts";
 import type { ClusterSettings } from "./runtime-pool/index.ts";
 
 export interface ControllerFlags {

@@ -1,8 +1,8 @@
 import { namespaces } from "#kube/builtin.ts";
-import { runComponent, untilAborted } from "#kube/process/component.ts";
-import { seconds } from "#kube/process/registry.ts";
-import { shutdownSignal } from "#kube/process/signals.ts";
 import { createLogger, systemClock, systemRandom } from "#kube/system.ts";
+import { runComponent, untilAborted } from "#process/component.ts";
+import { seconds } from "#process/registry.ts";
+import { shutdownSignal } from "#process/signals.ts";
 import { controllerExposition } from "./exposition.ts";
 import { parseFlags } from "./flags.ts";
 import { createControllers } from "./index.ts";

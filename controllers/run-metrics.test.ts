@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import { runs, runtimes } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
-import type { Shown } from "#kube/process/metrics.ts";
-import { exposition } from "#kube/process/registry.ts";
+import type { Shown } from "#process/metrics.ts";
+import { exposition } from "#process/registry.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { runMetrics } from "./run-metrics.ts";
 

@@ -4,8 +4,8 @@ import { capacityOf } from "#api/runtimes.ts";
 import { parseTime } from "#api/time.ts";
 import { conditionOf } from "#kube/builtin.ts";
 import type { Clock } from "#kube/ports.ts";
-import { by, type Shown } from "#kube/process/metrics.ts";
-import { seconds } from "#kube/process/registry.ts";
+import { by, type Shown } from "#process/metrics.ts";
+import { seconds } from "#process/registry.ts";
 import type { Informers } from "./informers.ts";
 
 /** Counts by a label whose values are known, each from zero. What a status says beyond them is `Other`. */

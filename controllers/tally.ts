@@ -1,4 +1,4 @@
-import type { Metric, Sample } from "#kube/process/metrics.ts";
+import type { Metric, Sample } from "#process/metrics.ts";
 
 /** What is counted beside passes and queues, with the names of its labels. */
 const counters = {

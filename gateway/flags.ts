@@ -1,5 +1,5 @@
 import { installationFlag } from "#agent-link/flags.ts";
-import { choiceFlag, parseStrings, servingFlagNames, servingFlags, UsageError } from "#kube/process/flags.ts";
+import { choiceFlag, parseStrings, servingFlagNames, servingFlags, UsageError } from "#process/flags.ts";
 
 const ownFlagNames = [
   "installation",

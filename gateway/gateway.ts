@@ -1,12 +1,12 @@
 import type { AgentLink } from "#agent-link/port.ts";
 import { SessionRelay } from "#agent-link/session-relay.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
-import type { KeyPair } from "#kube/process/http-server.ts";
 import type { Client } from "#kube/resource.ts";
+import type { KeyPair } from "#process/http-server.ts";
 import { AccessControl, type Authenticate } from "./access/access.ts";
 import { credentialsOf } from "./access/credentials.ts";
 import { AgentPools } from "./functions/agent-pools.ts";
-import { FunctionPlaces } from "./functions/places.ts";
+import { FunctionPlaces } from "./functions/endpoints.ts";
 import { addFunctionRoutes } from "./functions/routes.ts";
 import type { GatewayLimits } from "./limits.ts";
 import { openApi } from "./openapi.ts";

@@ -1,7 +1,7 @@
 import type { Cancel } from "#kube/ports.ts";
-import { announcedBytes, type BodyHeaders, BodyRoom } from "#kube/process/body-room.ts";
-import { Seats } from "#kube/process/seats.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { announcedBytes, type BodyHeaders, BodyRoom } from "#process/byte-budget.ts";
+import { Seats } from "#process/connection-limiter.ts";
 
 /** The limits of one replica. One user can use at most half of `requests` and of `allBodiesBytes`. */
 export interface GatewayLimits {

@@ -59,7 +59,7 @@ test("the Python SDK asks for paths that the document has", async () => {
 });
 
 test("the TypeScript SDK asks for paths that the document has", async () => {
-  const files = ["client/gateway/connect.ts", "client/gateway/task-api.ts"];
+  const files = ["sdk/typescript/gateway/connect.ts", "sdk/typescript/gateway/task-api.ts"];
   const source = (await Promise.all(files.map((file) => readFile(file, "utf8")))).join("");
   const asked = [...source.matchAll(/\bat`([^`]+)`/g)].map(
     ([, path = ""]) => `/v1/namespaces/{namespace}${path.replaceAll("$", "")}`,

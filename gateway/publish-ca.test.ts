@@ -6,12 +6,12 @@ import { gatewayAddress } from "#api/gateway-api.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
-import { readOptionalCa } from "#kube/process/certificate-files.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { readOptionalCa } from "#process/certificate-files.ts";
 import { publishCa } from "./publish-ca.ts";
 
 test("the published CA follows the mounted file, and the address stays", async () => {

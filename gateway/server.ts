@@ -3,13 +3,13 @@ import type { Server as HttpsServer } from "node:https";
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
 import { failureHeader } from "#api/gateway-api.ts";
 import type { Logger } from "#kube/ports.ts";
-import type { KeyPair } from "#kube/process/http-server.ts";
-import { routeUpgrades } from "#kube/process/route-upgrades.ts";
-import { contextOf, serving } from "#kube/process/server-life.ts";
-import { evictUnprotected, patience } from "#kube/process/server-limits.ts";
 import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import { DeletedError } from "#kube/watch-object.ts";
+import type { KeyPair } from "#process/http-server.ts";
+import { routeUpgrades } from "#process/route-upgrades.ts";
+import { contextOf, serving } from "#process/server-lifecycle.ts";
+import { evictUnprotected, patience } from "#process/server-limits.ts";
 import { corsHeaders, isPreflight } from "./cors.ts";
 import { defaultLimits, type GatewayLimits, RequestLimiter } from "./limits.ts";
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type Event, events } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";

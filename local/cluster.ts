@@ -14,7 +14,7 @@ import { createScheduler } from "#controllers/scheduler/index.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
-import { type ApiHandler, memoryTransport } from "#kube/memory.ts";
+import { type ApiHandler, memoryTransport } from "#kube/in-process-transport.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { createReplicaSetController } from "#local/replicaset/index.ts";

@@ -67,8 +67,8 @@ function loadedWith(module: string): ReadonlySet<string> {
   const places = modules.filter((id) => id.startsWith(root)).map((id) => id.slice(root.length));
   return new Set(
     places
-      .map((id) => /^node_modules\/((?:@[^/]+\/)?[^/]+)|^[^/]+/.exec(id))
-      .map((found) => found?.[1] ?? found?.[0] ?? ""),
+      .map((id) => /^node_modules\/((?:@[^/]+\/)?[^/]+)|^(?:lib\/)?([^/]+)/.exec(id))
+      .map((found) => found?.[1] ?? found?.[2] ?? ""),
   );
 }
 

@@ -87,7 +87,7 @@ const filesIn = async (directory: string) =>
 
 /** What the Dockerfiles begin with. */
 export async function baseImages(): Promise<readonly string[]> {
-  const files = ["Dockerfile", "Dockerfile.bash", "Dockerfile.python"];
+  const files = ["Dockerfile", "images/bash.Dockerfile", "images/python.Dockerfile"];
   const texts = await Promise.all(files.map((file) => readFile(join(root, file), "utf8")));
   return [...new Set(texts.flatMap((text) => /^ARG DEBIAN=(.+)$/m.exec(text)?.[1] ?? []))];
 }

@@ -1,4 +1,4 @@
-import { neededFlag, parseStrings, type ServingFlags, servingFlagNames, servingFlags } from "#kube/process/flags.ts";
+import { neededFlag, parseStrings, type ServingFlags, servingFlagNames, servingFlags } from "#process/flags.ts";
 
 export interface WebhookFlags extends ServingFlags {
   /** User name of the controller: `system:serviceaccount:NAMESPACE:NAME`. */

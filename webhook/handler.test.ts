@@ -3,7 +3,7 @@ import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
 import { controllerReference } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { type ApiHandler, memoryTransport } from "#kube/memory.ts";
+import { type ApiHandler, memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";

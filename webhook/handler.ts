@@ -1,6 +1,6 @@
 import type { Clock, Logger } from "#kube/ports.ts";
-import type { HttpAnswer, HttpRequest } from "#kube/process/http-server.ts";
-import type { Metric } from "#kube/process/metrics.ts";
+import type { HttpAnswer, HttpRequest } from "#process/http-server.ts";
+import type { Metric } from "#process/metrics.ts";
 import {
   answerTo,
   MalformedReviewError,

@@ -3,7 +3,7 @@
  * applies to it (SkipNonAppliedManager of k8s.io/apimachinery). For a short Run the record is half of the object, and a quarter of
  * what the server spends on its status writes.
  */
-import type { HttpAnswer, HttpRequest } from "#kube/process/http-server.ts";
+import type { HttpAnswer, HttpRequest } from "#process/http-server.ts";
 import { MalformedReviewError, patchingAnswer, type Question, readReview } from "./admission-review.ts";
 
 const removal = [{ op: "remove", path: "/metadata/managedFields" }];

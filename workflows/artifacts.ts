@@ -3,7 +3,7 @@ import { type RunArtifactInput, RunSpec } from "#api/kinds/run.ts";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { boundOf } from "#api/schema.ts";
-import { places } from "#stores/places.ts";
+import { places } from "#stores/descriptors.ts";
 import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts";
 import { listOf } from "./field-error.ts";
 import { instanceKey } from "./matrix.ts";

@@ -1,10 +1,10 @@
 import { causeIn } from "#api/causes.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { ownResources, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
-import { OperationFailedError, SessionEndedError, SessionOpenTimeoutError } from "#client/sessions/errors.ts";
 import { namespaces } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isNotFound, StatusError, TransportError } from "#kube/transport.ts";
+import { OperationFailedError, SessionEndedError, SessionOpenTimeoutError } from "#sdk/sessions/errors.ts";
 import { closest } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";

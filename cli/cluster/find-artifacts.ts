@@ -1,6 +1,6 @@
 import { runs, workflowRuns } from "#api/resources.ts";
-import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#client/artifacts/artifact-refs.ts";
 import { isNotFound } from "#kube/transport.ts";
+import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";

@@ -1,8 +1,8 @@
 import type { Run } from "#api/kinds/run.ts";
-import { fromStart } from "#client/logs/logs.ts";
-import { cancelRun, waitForRun } from "#client/runs/runs.ts";
-import { printable } from "#client/text.ts";
 import { DeletedError } from "#kube/watch-object.ts";
+import { fromStart } from "#sdk/logs/logs.ts";
+import { cancelRun, waitForRun } from "#sdk/runs/runs.ts";
+import { printable } from "#sdk/text.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { clusterError } from "./errors.ts";

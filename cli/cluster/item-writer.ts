@@ -1,6 +1,6 @@
-import type { LogItem } from "#client/logs/logs.ts";
-import { printable } from "#client/text.ts";
 import type { Cancel } from "#kube/ports.ts";
+import type { LogItem } from "#sdk/logs/logs.ts";
+import { printable } from "#sdk/text.ts";
 import type { Environment, Output } from "../environment.ts";
 
 /** Characters after which a piece is written at once. */

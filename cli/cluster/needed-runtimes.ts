@@ -1,4 +1,4 @@
-import { requireRuntime } from "#client/runs/runs.ts";
+import { requireRuntime } from "#sdk/runs/runs.ts";
 import { listed } from "#workflows/github/model.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
 import { maxLevels } from "#workflows/uses.ts";

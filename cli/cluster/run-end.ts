@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import { type Reason, reasons } from "#api/reasons.ts";
-import { hasEnded } from "#client/runs/runs.ts";
+import { hasEnded } from "#sdk/runs/runs.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 
 /** The exit code of `krt run`: that of the program where it has one, else one that says what happened. */

@@ -1,5 +1,5 @@
-import { createLogs, type LogItem, type RunLogOptions } from "#client/logs/logs.ts";
 import { isNotFound } from "#kube/transport.ts";
+import { createLogs, type LogItem, type RunLogOptions } from "#sdk/logs/logs.ts";
 import { CliError } from "../errors.ts";
 import { logError } from "./log-errors.ts";
 import type { Session } from "./session.ts";

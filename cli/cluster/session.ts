@@ -1,6 +1,6 @@
-import type { Connection } from "#client/cluster/connection.ts";
-import type { Place } from "#client/place.ts";
-import { printable } from "#client/text.ts";
+import type { Connection } from "#sdk/cluster/connection.ts";
+import type { Place } from "#sdk/context.ts";
+import { printable } from "#sdk/text.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { clusterError } from "./errors.ts";

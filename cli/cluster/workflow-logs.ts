@@ -1,12 +1,12 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import type { LogItem, RunLogOptions } from "#client/logs/logs.ts";
-import { type Paint, paint } from "#client/text.ts";
-import { readFamily } from "#client/workflows/family.ts";
-import { followSteps } from "#client/workflows/follow-steps.ts";
-import { failedSteps, type StepRun, type StepRuns, stepRuns } from "#client/workflows/step-runs.ts";
 import { DeletedError } from "#kube/watch-object.ts";
+import type { LogItem, RunLogOptions } from "#sdk/logs/logs.ts";
+import { type Paint, paint } from "#sdk/text.ts";
+import { readFamily } from "#sdk/workflows/family.ts";
+import { followSteps } from "#sdk/workflows/follow-steps.ts";
+import { failedSteps, type StepRun, type StepRuns, stepRuns } from "#sdk/workflows/step-runs.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";

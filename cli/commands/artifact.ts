@@ -1,6 +1,6 @@
-import { createArtifacts } from "#client/artifacts/artifacts.ts";
-import { isLocalName } from "#client/artifacts/local-names.ts";
-import { size } from "#client/text.ts";
+import { createArtifacts } from "#sdk/artifacts/artifacts.ts";
+import { isLocalName } from "#sdk/artifacts/local-names.ts";
+import { size } from "#sdk/text.ts";
 import { artifactsOf, longName, pickArtifact } from "../cluster/find-artifacts.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster, type Session } from "../cluster/session.ts";

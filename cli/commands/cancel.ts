@@ -1,5 +1,5 @@
 import { runs } from "#api/resources.ts";
-import { cancelRun, hasEnded } from "#client/runs/runs.ts";
+import { cancelRun, hasEnded } from "#sdk/runs/runs.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { endOf } from "../cluster/run-end.ts";
 import { inCluster, type Session } from "../cluster/session.ts";

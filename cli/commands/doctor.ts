@@ -1,4 +1,4 @@
-import { printable } from "#client/text.ts";
+import { printable } from "#sdk/text.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster } from "../cluster/session.ts";
 import { exitCodes } from "../exit-codes.ts";

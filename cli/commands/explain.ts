@@ -1,5 +1,5 @@
 import { type Reason, reasonGroups, reasons } from "#api/reasons.ts";
-import { printable } from "#client/text.ts";
+import { printable } from "#sdk/text.ts";
 import { suggestion } from "../closest.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster } from "../cluster/session.ts";

@@ -1,7 +1,7 @@
 import { Option } from "commander";
 import { runs } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
-import { fromStart, type RunLogOptions } from "#client/logs/logs.ts";
+import { fromStart, type RunLogOptions } from "#sdk/logs/logs.ts";
 import { ItemWriter } from "../cluster/item-writer.ts";
 import { kindCalled } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";

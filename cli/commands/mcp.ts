@@ -1,4 +1,4 @@
-import { openSession } from "#client/sessions/open.ts";
+import { openSession } from "#sdk/sessions/open.ts";
 import { aborted } from "../aborted.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster } from "../cluster/session.ts";

@@ -1,7 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
-import { createRun } from "#client/runs/runs.ts";
+import { createRun } from "#sdk/runs/runs.ts";
 import { followRun } from "../cluster/follow-run.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { inCluster } from "../cluster/session.ts";

@@ -1,11 +1,11 @@
 import type { Command } from "commander";
 import { runs } from "#api/resources.ts";
 import { isTerminal, unfinishedRuns } from "#api/runs.ts";
-import { createHandle } from "#client/cluster/handle.ts";
-import { executedRun } from "#client/runs/handle.ts";
-import { type OpenSessionOptions, openSession } from "#client/sessions/open.ts";
-import { onNewReason } from "#client/sessions/opening.ts";
-import { joinSession, type Session, whenReady } from "#client/sessions/session.ts";
+import { createHandle } from "#sdk/cluster/handle.ts";
+import { executedRun } from "#sdk/runs/handle.ts";
+import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
+import { onNewReason } from "#sdk/sessions/opening.ts";
+import { joinSession, type Session, whenReady } from "#sdk/sessions/session.ts";
 import { aborted } from "../aborted.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";

@@ -1,7 +1,7 @@
 import type { KubeObject } from "#api/meta.ts";
-import { printable } from "#client/text.ts";
 import { listAll } from "#kube/client.ts";
 import type { ListOptions, ResourceType } from "#kube/resource.ts";
+import { printable } from "#sdk/text.ts";
 import { namespaceProblem } from "../cluster/errors.ts";
 import { byAge, listTable } from "../cluster/list-table.ts";
 import type { Session } from "../cluster/session.ts";

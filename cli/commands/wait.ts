@@ -1,7 +1,7 @@
 import { formatDuration } from "#api/duration.ts";
 import { runs } from "#api/resources.ts";
-import { waitForRun } from "#client/runs/runs.ts";
 import { DeletedError } from "#kube/watch-object.ts";
+import { waitForRun } from "#sdk/runs/runs.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { adviceFor, endOf } from "../cluster/run-end.ts";
 import { inCluster, type Session } from "../cluster/session.ts";

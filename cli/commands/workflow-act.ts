@@ -3,9 +3,9 @@ import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { printable } from "#client/text.ts";
-import { ActionError, performAction } from "#client/workflows/action-request.ts";
 import { listAll } from "#kube/client.ts";
+import { printable } from "#sdk/text.ts";
+import { ActionError, performAction } from "#sdk/workflows/action-request.ts";
 import { clusterError, nameAdvice } from "../cluster/errors.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { adviceFor } from "../cluster/run-end.ts";

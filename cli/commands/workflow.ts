@@ -1,8 +1,8 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
-import { renderTree } from "#client/workflows/tree.ts";
-import { readUsedRuns } from "#client/workflows/used-runs-watch.ts";
+import { renderTree } from "#sdk/workflows/tree.ts";
+import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
 import { followWorkflowRun, orderOf } from "../cluster/follow-workflow.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";

@@ -1,5 +1,5 @@
 import type { ObjectMeta } from "#api/meta.ts";
-import type { Place } from "#client/place.ts";
+import type { Place } from "#sdk/context.ts";
 
 export interface Finding {
   readonly level: "ok" | "warning" | "BROKEN" | "unknown";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { systemRandom } from "#kube/system.ts";
-import { loopbackCertificate } from "#kube/tls/certificate.ts";
+import { loopbackCertificate } from "#tls/certificate.ts";
 import { certificateFindings } from "./platform.ts";
 
 test("a certificate is warned of in its last 30 days, and broken after them or when it is none", () => {

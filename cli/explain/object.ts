@@ -2,13 +2,13 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
-import type { Place } from "#client/place.ts";
-import { renderTree } from "#client/workflows/tree.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
+import type { Place } from "#sdk/context.ts";
+import { renderTree } from "#sdk/workflows/tree.ts";
 import { kindCalled } from "../cluster/object-name.ts";
 import { CliError } from "../errors.ts";
-import { chartLines, type Explained, standingLines } from "./standing.ts";
+import { chartLines, type Explained, standingLines } from "./state.ts";
 
 const kinds = [
   runs,

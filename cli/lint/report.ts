@@ -1,4 +1,4 @@
-import { cut } from "#client/text.ts";
+import { cut } from "#sdk/text.ts";
 import { formatProblem } from "../manifests/problem.ts";
 import type { Finding } from "./lint.ts";
 

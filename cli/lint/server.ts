@@ -1,7 +1,7 @@
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { localAdmission } from "#local/admission.ts";

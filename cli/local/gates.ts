@@ -1,11 +1,11 @@
 /** Gates in `krt local run`: whoever sits at the terminal answers them. */
 import { workflows } from "#api/resources.ts";
-import { printable } from "#client/text.ts";
-import { ActionError, type ActionRequest, performAction } from "#client/workflows/action-request.ts";
-import { type Gate, watchGates } from "#client/workflows/gates.ts";
 import { asError } from "#kube/outcome.ts";
 import type { Logger } from "#kube/ports.ts";
 import type { Cluster } from "#local/cluster.ts";
+import { printable } from "#sdk/text.ts";
+import { ActionError, type ActionRequest, performAction } from "#sdk/workflows/action-request.ts";
+import { type Gate, watchGates } from "#sdk/workflows/gates.ts";
 import { plainJobs } from "#workflows/plain/jobs.ts";
 import type { Environment } from "../environment.ts";
 import type { Display } from "../progress/display.ts";

@@ -1,10 +1,10 @@
 import { formatDuration } from "#api/duration.ts";
 import type { LogRecord } from "#api/log-record.ts";
 import { Once } from "#api/log-repeats.ts";
-import type { Executions } from "#client/cluster/executions.ts";
 import type { Logger } from "#kube/ports.ts";
 import { sleep } from "#kube/ports.ts";
 import type { Cluster } from "#local/cluster.ts";
+import type { Executions } from "#sdk/cluster/executions.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";

@@ -1,11 +1,11 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { New } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
-import { waitForRuntime } from "#client/runs/runs.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
+import { waitForRuntime } from "#sdk/runs/runs.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 

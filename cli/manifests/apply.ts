@@ -1,9 +1,9 @@
 import type { KubeObject } from "#api/meta.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
-import type { Executions } from "#client/cluster/executions.ts";
 import { namespaces } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
+import type { Executions } from "#sdk/cluster/executions.ts";
 import type { Manifest } from "./manifest.ts";
 import type { Plan } from "./plan.ts";
 import { ManifestError, type Problem } from "./problem.ts";

@@ -1,10 +1,10 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { KubeObject, New } from "#api/meta.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
-import type { Executions } from "#client/cluster/executions.ts";
 import { namespaces, persistentVolumeClaims, serviceAccounts } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, StatusError } from "#kube/transport.ts";
+import type { Executions } from "#sdk/cluster/executions.ts";
 import { type Manifest, nameOf } from "./manifest.ts";
 import type { Plan } from "./plan.ts";
 import { ManifestError } from "./problem.ts";

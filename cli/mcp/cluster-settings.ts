@@ -1,7 +1,7 @@
 import { delimiter, isAbsolute, resolve } from "node:path";
-import { kubeconfigFiles, surroundings } from "#client/cluster/connection.ts";
 import { text } from "#kube/kubeconfig/merge.ts";
 import { readKubeconfig } from "#kube/kubeconfig.ts";
+import { kubeconfigFiles, surroundings } from "#sdk/cluster/connection.ts";
 import type { ClusterFlags } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { readKubeconfigFiles } from "../system/connect.ts";

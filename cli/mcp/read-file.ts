@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { posix } from "node:path";
 import type { ContentBlock } from "@modelcontextprotocol/server";
-import type { Session } from "#client/sessions/session.ts";
+import type { Session } from "#sdk/sessions/session.ts";
 import { binaryType, sniffBytes } from "./file-types.ts";
 
 /** The most text that one call returns. */

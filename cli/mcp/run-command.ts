@@ -1,7 +1,7 @@
 /** The tool `run_command`: runs a command in plain bash, and describes its result to a model. */
 import { z } from "zod";
-import { OperationFailedError, SessionEndedError } from "#client/sessions/errors.ts";
-import type { Sandbox } from "#client/sessions/sandbox.ts";
+import { OperationFailedError, SessionEndedError } from "#sdk/sessions/errors.ts";
+import type { Sandbox } from "#sdk/sessions/sandbox.ts";
 
 export const commandArguments = z.object({
   command: z.string().min(1),

@@ -1,7 +1,7 @@
-import { SessionEndedError } from "#client/sessions/errors.ts";
-import type { OpeningOptions, SessionWaiting } from "#client/sessions/opening.ts";
-import type { Session } from "#client/sessions/session.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
+import { SessionEndedError } from "#sdk/sessions/errors.ts";
+import type { OpeningOptions, SessionWaiting } from "#sdk/sessions/opening.ts";
+import type { Session } from "#sdk/sessions/session.ts";
 
 /** A sandbox that is unused for this long is closed. The next tool call opens a new one. */
 export const idleTimeoutSeconds = 3600;

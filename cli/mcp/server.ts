@@ -1,8 +1,8 @@
 import { McpServer, type ServerContext } from "@modelcontextprotocol/server";
 import { z } from "zod";
-import { describeWaiting } from "#client/sessions/opening.ts";
-import type { Session } from "#client/sessions/session.ts";
 import type { Clock } from "#kube/ports.ts";
+import { describeWaiting } from "#sdk/sessions/opening.ts";
+import type { Session } from "#sdk/sessions/session.ts";
 import { reportProgress } from "./progress.ts";
 import { maxPageBytes, readForModel } from "./read-file.ts";
 import { commandArguments, describeFailure, runCommand } from "./run-command.ts";

@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
-import { printable, size } from "#client/text.ts";
 import type { Event } from "#kube/builtin.ts";
 import { age } from "#kube/human-duration.ts";
+import { printable, size } from "#sdk/text.ts";
 import { adviceFor } from "../cluster/run-end.ts";
 import { tableLines } from "./table.ts";
 

@@ -1,4 +1,4 @@
-import { printableLines } from "#client/text.ts";
+import { printableLines } from "#sdk/text.ts";
 import type { Output } from "../environment.ts";
 import type { Format } from "./format.ts";
 

@@ -1,9 +1,9 @@
 import type { Column } from "#api/crd/kinds.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { printable } from "#client/text.ts";
 import { apiVersionOf } from "#kube/builtin.ts";
 import { age } from "#kube/human-duration.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import { printable } from "#sdk/text.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { compilePath, compileTemplate } from "./json-path.ts";

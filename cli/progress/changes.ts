@@ -4,8 +4,8 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import { isTerminal } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { printable } from "#client/text.ts";
-import { noneUsed, type UsedRuns, usedBy } from "#client/workflows/used-runs.ts";
+import { printable } from "#sdk/text.ts";
+import { noneUsed, type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
 import { stepLabel } from "./label.ts";
 import { isMany, type View, type Wait } from "./view.ts";
 

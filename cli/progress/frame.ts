@@ -1,7 +1,7 @@
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import { cut, paint } from "#client/text.ts";
-import { renderRun, renderTree } from "#client/workflows/tree.ts";
+import { cut, paint } from "#sdk/text.ts";
+import { renderRun, renderTree } from "#sdk/workflows/tree.ts";
 import { waitLine } from "./changes.ts";
 import type { View } from "./view.ts";
 

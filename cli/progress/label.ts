@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { noneUsed, type UsedRuns } from "#client/workflows/used-runs.ts";
+import { noneUsed, type UsedRuns } from "#sdk/workflows/used-runs.ts";
 import { maxLevels } from "#workflows/uses.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { type LogRecord, recordBytes } from "#api/log-record.ts";
-import { printable } from "#client/text.ts";
-import { inWords } from "#client/workflows/commands.ts";
+import { printable } from "#sdk/text.ts";
+import { inWords } from "#sdk/workflows/commands.ts";
 
 /** One line of output of a Run. */
 export interface LogLine {

@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
-import { printableLines } from "#client/text.ts";
+import { printableLines } from "#sdk/text.ts";
 import type { Output } from "../environment.ts";
 
 /**

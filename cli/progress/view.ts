@@ -1,5 +1,5 @@
-import type { Executions } from "#client/cluster/executions.ts";
-import type { UsedRuns } from "#client/workflows/used-runs.ts";
+import type { Executions } from "#sdk/cluster/executions.ts";
+import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
 
 /** What is awaited, as it is now. */
 export interface View extends Executions {

@@ -2,9 +2,9 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { type Reason, reasons } from "#api/reasons.ts";
-import { lackOf } from "#client/workflows/tree-model.ts";
-import type { UsedRuns } from "#client/workflows/used-runs.ts";
 import { conditionOf } from "#kube/builtin.ts";
+import { lackOf } from "#sdk/workflows/tree-model.ts";
+import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
 import { labelOf } from "./label.ts";
 import type { Wait } from "./view.ts";
 

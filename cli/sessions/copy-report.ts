@@ -1,5 +1,5 @@
-import { OperationFailedError } from "#client/sessions/errors.ts";
-import { printable } from "#client/text.ts";
+import { OperationFailedError } from "#sdk/sessions/errors.ts";
+import { printable } from "#sdk/text.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 

@@ -1,7 +1,7 @@
 import { basename, join, posix, resolve, sep } from "node:path";
-import { isLocalName } from "#client/artifacts/local-names.ts";
-import { OperationFailedError } from "#client/sessions/errors.ts";
-import type { Sandbox } from "#client/sessions/sandbox.ts";
+import { isLocalName } from "#sdk/artifacts/local-names.ts";
+import { OperationFailedError } from "#sdk/sessions/errors.ts";
+import type { Sandbox } from "#sdk/sessions/sandbox.ts";
 import type { CopyFiles } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { CopyReport, isLocalError } from "./copy-report.ts";

@@ -1,4 +1,4 @@
-import type { SessionCommand } from "#client/sessions/sandbox.ts";
+import type { SessionCommand } from "#sdk/sessions/sandbox.ts";
 import { wasAbortedBy } from "../aborted.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";

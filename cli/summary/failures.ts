@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import { type Reason, reasons } from "#api/reasons.ts";
-import type { UsedRuns } from "#client/workflows/used-runs.ts";
+import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
 import { labelOf } from "../progress/label.ts";
 import { type Tails, unquoted } from "../progress/tails.ts";
 

@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
-import { paint } from "#client/text.ts";
-import { renderRun, renderTree } from "#client/workflows/tree.ts";
+import { paint } from "#sdk/text.ts";
+import { renderRun, renderTree } from "#sdk/workflows/tree.ts";
 import type { OrderOf } from "../progress/frame.ts";
 import type { Tails } from "../progress/tails.ts";
 import { isMany, type View } from "../progress/view.ts";

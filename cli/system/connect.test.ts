@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
-import type { Surroundings } from "#client/cluster/connection.ts";
 import { type Certificate, makeCertificate } from "#kube/testing/certificates.ts";
+import type { Surroundings } from "#sdk/cluster/connection.ts";
 import { systemConnect } from "./connect.ts";
 
 const authority = makeCertificate("authority");

@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import type { KubeconfigContents } from "#kube/kubeconfig.ts";
 import {
   type Connection,
   contextNames,
@@ -7,8 +8,7 @@ import {
   openConnection,
   type Surroundings,
   surroundings,
-} from "#client/cluster/connection.ts";
-import type { KubeconfigContents } from "#kube/kubeconfig.ts";
+} from "#sdk/cluster/connection.ts";
 import type { ConnectChoice } from "../environment.ts";
 import { CliError } from "../errors.ts";
 

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
-import { systemDownloadFiles } from "#client/artifacts/download-files.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import { systemRandom } from "#kube/system-random.ts";
+import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import type { Environment } from "../environment.ts";
 import { ask } from "./ask.ts";
 import { openInBrowser } from "./browser.ts";

@@ -1,9 +1,9 @@
 import type { FastifyInstance } from "fastify";
 import { type WorkflowActionVerb, workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import { ActionError, type ActionRequest, actionErrorStatus, performAction } from "#client/workflows/action-request.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { ActionError, type ActionRequest, actionErrorStatus, performAction } from "#sdk/workflows/action-request.ts";
 import type { Refusal, Rights } from "../protocol.ts";
 import type { CallerOf } from "./authentication.ts";
 import { mayCaller } from "./rights.ts";

@@ -1,13 +1,13 @@
 import { PassThrough } from "node:stream";
 import type { FastifyInstance } from "fastify";
 import { runs, workflowRuns } from "#api/resources.ts";
-import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#client/artifacts/artifact-refs.ts";
-import { ArtifactNotReadableError, createArtifacts } from "#client/artifacts/artifacts.ts";
-import type { DownloadFiles, PartialFile } from "#client/artifacts/download.ts";
 import type { Cancel, Clock, Random } from "#kube/ports.ts";
-import { drained } from "#kube/process/drained.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { drained } from "#process/drained.ts";
+import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
+import { ArtifactNotReadableError, createArtifacts } from "#sdk/artifacts/artifacts.ts";
+import type { DownloadFiles, PartialFile } from "#sdk/artifacts/download.ts";
 import { type Caller, type CallerOf, whenAccessEnds } from "./authentication.ts";
 import { notLoggedIn } from "./login.ts";
 import { mayCaller, reviewPeriodically, type Wish } from "./rights.ts";

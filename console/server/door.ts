@@ -1,8 +1,8 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import { userOf } from "#client/cluster/user.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { userOf } from "#sdk/cluster/user.ts";
 import { notLoggedIn, sessionMs, tokenExpiry } from "./login.ts";
 import { reviewMs } from "./rights.ts";
 

@@ -5,7 +5,7 @@ import {
   servingFlagNames,
   servingFlags,
   UsageError,
-} from "#kube/process/flags.ts";
+} from "#process/flags.ts";
 
 const component = "console";
 

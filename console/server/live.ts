@@ -1,8 +1,8 @@
 import { type LogItem, logsGroup, startCursor } from "#api/log-api.ts";
 import type { ApiStatus } from "#api/meta.ts";
-import { createLogs } from "#client/logs/logs.ts";
 import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { createLogs } from "#sdk/logs/logs.ts";
 import { type Ask, type LogTopic, loginExpiredCode, type Selection, type Told, watchable } from "../protocol.ts";
 import { type Caller, whenAccessEnds } from "./authentication.ts";
 import { tokenExpiry } from "./login.ts";

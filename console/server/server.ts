@@ -1,9 +1,9 @@
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
-import type { KeyPair } from "#kube/process/http-server.ts";
-import { contextOf, useKeyPair } from "#kube/process/server-life.ts";
-import { evictUnprotected, keepAliveMs, limitConnections, patience } from "#kube/process/server-limits.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import type { KeyPair } from "#process/http-server.ts";
+import { contextOf, useKeyPair } from "#process/server-lifecycle.ts";
+import { evictUnprotected, keepAliveMs, limitConnections, patience } from "#process/server-limits.ts";
 import type { Refusal } from "../protocol.ts";
 import { addActionRoutes } from "./action-routes.ts";
 import { addArtifactRoutes } from "./artifact-routes.ts";

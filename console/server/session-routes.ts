@@ -1,7 +1,7 @@
 import type { FastifyInstance } from "fastify";
-import { userOf } from "#client/cluster/user.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { userOf } from "#sdk/cluster/user.ts";
 import type { OverflowCookies, SessionInfo } from "../protocol.ts";
 import { type CallerOf, tokenExpired } from "./authentication.ts";
 import type { Door } from "./door.ts";

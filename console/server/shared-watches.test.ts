@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { eventually } from "#kube/testing/eventually.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";

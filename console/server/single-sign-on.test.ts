@@ -1,6 +1,6 @@
 import { Agent, fetch } from "undici";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
 import { Issuer, uuidGroups } from "#test/console/issuer.ts";
 import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/console/many.ts";

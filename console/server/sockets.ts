@@ -1,8 +1,8 @@
 import { type IncomingMessage, type Server, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
-import type { ProtectConnection } from "#kube/process/server-limits.ts";
 import { closeReason } from "#kube/web-socket.ts";
+import type { ProtectConnection } from "#process/server-limits.ts";
 import type { Page } from "./live.ts";
 
 /** Largest message from a page in bytes: it asks for things, it sends none. */

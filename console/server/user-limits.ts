@@ -1,5 +1,5 @@
 import type { Writable } from "node:stream";
-import { Seats } from "#kube/process/seats.ts";
+import { Seats } from "#process/connection-limiter.ts";
 import type { Caller } from "./authentication.ts";
 
 /** Limits what logged-in users hold at a time, in total and for each user. A request without a login never takes a slot. */

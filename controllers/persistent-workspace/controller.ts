@@ -7,7 +7,7 @@ import { withStatus } from "#api/status.ts";
 import { lookAgainMs } from "#controllers/behind.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { hasEnded, isDeleting, isDraining, isIsolated, isReady } from "#controllers/pods.ts";
-import { tellTrouble, workspaceTrouble } from "#controllers/trouble.ts";
+import { tellTrouble, workspaceTrouble } from "#controllers/status-events.ts";
 import { type Pod, pods, type ReplicaSet } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";

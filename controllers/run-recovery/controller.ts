@@ -6,7 +6,7 @@ import { withStatus } from "#api/status.ts";
 import { lookAgainMs } from "#controllers/behind.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { hasEnded } from "#controllers/pods.ts";
-import { runTrouble, tellTrouble } from "#controllers/trouble.ts";
+import { runTrouble, tellTrouble } from "#controllers/status-events.ts";
 import { pods } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";

@@ -4,7 +4,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { clusterRoles, networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";

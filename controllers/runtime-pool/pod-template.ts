@@ -4,7 +4,7 @@ import { annotations, labels } from "#api/labels.ts";
 import { podContainers, podPaths, podPorts, podVolumes, referencePaths } from "#api/pod-layout.ts";
 import { capacityOf, drainTimeoutOf, logBudgetOf } from "#api/runtimes.ts";
 import type { Container, Open, PodTemplateSpec, Volume, VolumeMount } from "#kube/builtin.ts";
-import { storeAccess } from "#stores/places.ts";
+import { storeAccess } from "#stores/descriptors.ts";
 import { identityName } from "./identity.ts";
 import { agentOnCluster, type ClusterSettings, clusterVolumes, drainHook, platformContainer } from "./on-cluster.ts";
 import { references } from "./references.ts";

@@ -1,4 +1,4 @@
-import { by, type Metric, single } from "#kube/process/metrics.ts";
+import { by, type Metric, single } from "#process/metrics.ts";
 import type { SchedulerMetrics } from "./metrics.ts";
 
 const prefix = "kruntimes_scheduler_";

@@ -4,7 +4,7 @@ import { workflowActions } from "#api/resources.ts";
 import { withStatus } from "#api/status.ts";
 import { parseTime } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { type Said, tell } from "#controllers/trouble.ts";
+import { type Said, tell } from "#controllers/status-events.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { step } from "#machines/lib/settle.ts";
 import {

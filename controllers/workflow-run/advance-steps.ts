@@ -6,8 +6,8 @@ import type { JobContext } from "./job-context.ts";
 import { jobDeadline } from "./observe-job.ts";
 import type { Standing } from "./observe-needs.ts";
 import type { AdvancedSteps, Chain, PlacedEffect } from "./steps/chain.ts";
+import { jobPlace, type StepPlace } from "./steps/context.ts";
 import { moverOf } from "./steps/movers.ts";
-import { jobPlace, type StepPlace } from "./steps/place.ts";
 
 /** The steps of a job after this pass. Only the step at work and those whose turn comes can move; the others are not even restored. */
 export function advanceSteps(

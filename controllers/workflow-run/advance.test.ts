@@ -16,7 +16,7 @@ import { followUps } from "./follow-ups.ts";
 import { jobContext, runtimeNameOf } from "./job-context.ts";
 import { buildCall } from "./observe-call.ts";
 import type { Found, Seen } from "./seen.ts";
-import { placeOf } from "./steps/place.ts";
+import { placeOf } from "./steps/context.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");
 

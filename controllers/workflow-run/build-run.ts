@@ -4,7 +4,7 @@ import { type ChildRunResult, childRun, childRunNameOf } from "#workflows/child-
 import type { StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { headOf, type JobContext, runtimeNameOf, workspaceNameOf } from "./job-context.ts";
-import { ownValues, type StepPlace, stepEnv } from "./steps/place.ts";
+import { ownValues, type StepPlace, stepEnv } from "./steps/context.ts";
 
 /** The first step of an Action that runs gets the artifacts for all of them: files stay in the workspace. */
 const isFirstToRun = ({ parent, steps }: StepPlace, step: StepPlan) =>

@@ -7,7 +7,7 @@ import type { Progress } from "#workflows/expressions/functions.ts";
 import type { Flag, JobPlan } from "#workflows/plan.ts";
 import { memberOf, resultOf } from "#workflows/values.ts";
 import type { Jobs } from "./job-context.ts";
-import type { Values } from "./steps/place.ts";
+import type { Values } from "./steps/context.ts";
 
 /** How the jobs before a job went: all that it waits for, directly and by others, as on GitHub. */
 export function progressOfNeeds({ ancestors }: JobPlan, jobs: Jobs, isEnding: boolean): Progress {

@@ -6,7 +6,7 @@ import { type KubeObject, keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { boundOf } from "#api/schema.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { tell } from "#controllers/trouble.ts";
+import { tell } from "#controllers/status-events.ts";
 import type { Informer } from "#kube/informer.ts";
 import { runLanes } from "#kube/lanes.ts";
 import { orNothing } from "#kube/or-nothing.ts";
@@ -23,8 +23,8 @@ import { followUps } from "./follow-ups.ts";
 import { type JobContext, jobContext, runtimeNameOf } from "./job-context.ts";
 import { buildCall } from "./observe-call.ts";
 import type { Seen } from "./seen.ts";
+import { placeOf } from "./steps/context.ts";
 import { neverClaimed } from "./steps/observe-script.ts";
-import { placeOf } from "./steps/place.ts";
 
 export interface EffectsWiring {
   /** TTL that the workspace of a job gets when the job is over, in seconds. */

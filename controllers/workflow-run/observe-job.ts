@@ -12,8 +12,8 @@ import { courseOf } from "./cleanup.ts";
 import { nextAttempt, passedOver } from "./failure.ts";
 import { headOf, type JobContext, runtimeNameOf, whyGone, workspaceNameOf, workspaceOf } from "./job-context.ts";
 import { type Ending, observeNeeds, type Standing } from "./observe-needs.ts";
+import { jobPlace } from "./steps/context.ts";
 import { neverClaimed } from "./steps/observe-script.ts";
-import { jobPlace } from "./steps/place.ts";
 import { type ChainEnd, hasStopped, leftBehind, observeSum } from "./work/observe-chain.ts";
 
 /** What is due for a job whose steps are as `job` says. */

@@ -4,7 +4,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { InputValue } from "#workflows/inputs.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
-import type { Inbox } from "./actions/desk.ts";
+import type { Inbox } from "./actions/inbox.ts";
 import type { Turns } from "./concurrency/groups.ts";
 
 /** An object under a name that we need: ours, somebody else's, or nobody's (confirmed by a live read). */

@@ -7,7 +7,7 @@ import { keyOf } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { tell } from "#controllers/trouble.ts";
+import { tell } from "#controllers/status-events.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, asError, done, type Outcome } from "#kube/outcome.ts";

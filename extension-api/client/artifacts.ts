@@ -1,2 +1,2 @@
-// The former place of `client/artifacts/artifacts.ts`; programs that import it from here go on.
-export * from "#client/artifacts/artifacts.ts";
+// The former place of `sdk/typescript/artifacts/artifacts.ts`; programs that import it from here go on.
+export * from "#sdk/artifacts/artifacts.ts";

@@ -1,2 +1,2 @@
-// The former place of `client/logs/logs.ts`; programs that import it from here go on.
-export * from "#client/logs/logs.ts";
+// The former place of `sdk/typescript/logs/logs.ts`; programs that import it from here go on.
+export * from "#sdk/logs/logs.ts";

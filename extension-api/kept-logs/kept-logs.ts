@@ -1,11 +1,11 @@
 import type { AgentLink } from "#agent-link/port.ts";
 import { labels } from "#api/labels.ts";
-import { agentsAmong } from "#client/artifacts/artifact-pods.ts";
-import { getOver } from "#client/artifacts/http-over.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
 import { asError } from "#kube/outcome.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
+import { agentsAmong } from "#sdk/artifacts/artifact-pods.ts";
+import { getOver } from "#sdk/artifacts/http-over.ts";
 import { type KeptAttempts, type KeptLogs, LogUnavailableError } from "../logs/ports.ts";
 import { type FetchAttempt, keptLog } from "./kept-log.ts";
 

@@ -1,5 +1,5 @@
 import { type LogItem, logPath, logsRoot, logsVersion } from "#api/log-api.ts";
-import type { ApiHandler } from "#kube/memory.ts";
+import type { ApiHandler } from "#kube/in-process-transport.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { groups } from "../groups.ts";
 import { badRequest } from "./errors.ts";

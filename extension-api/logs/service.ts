@@ -1,6 +1,6 @@
 import type { LogItem, LogSnapshot } from "#api/log-api.ts";
-import { Seats } from "#kube/process/seats.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { Seats } from "#process/connection-limiter.ts";
 import { cursorParts, decodeCursor, encodeCursor, type Place } from "./cursor.ts";
 import { statusErrorOf } from "./errors.ts";
 import { itemBytes, itemFrom, type Lines, maxSnapshotBytes, withCursor } from "./items.ts";

@@ -1,6 +1,6 @@
 import { podContainers } from "#api/pod-layout.ts";
-import { collectAfter } from "#kube/process/garbage.ts";
 import { StatusError, type Transport } from "#kube/transport.ts";
+import { collectAfter } from "#process/garbage-collection.ts";
 import { LogUnavailableError, PodGoneError, PodLogUnreadableError } from "../logs/ports.ts";
 
 export interface PodRef {

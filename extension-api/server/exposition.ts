@@ -1,4 +1,4 @@
-import { by, type Metric, single } from "#kube/process/metrics.ts";
+import { by, type Metric, single } from "#process/metrics.ts";
 
 const prefix = "kruntimes_run_extension_api_";
 

@@ -1,5 +1,5 @@
 import { installationFlag } from "#agent-link/flags.ts";
-import { choiceFlag, parseStrings, servingFlagNames, servingFlags } from "#kube/process/flags.ts";
+import { choiceFlag, parseStrings, servingFlagNames, servingFlags } from "#process/flags.ts";
 
 /** The command line of the run-extension-api, as the chart writes it. */
 export function parseFlags(args: readonly string[]) {

@@ -9,7 +9,7 @@ import { runs } from "#api/resources.ts";
 import { sessionPath, sessionProtocol, sessionsRoot } from "#api/session-api.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
-import { serveServices } from "#runtime/agent/service-port.ts";
+import { serveServices } from "#runtime/agent/services/service-port.ts";
 import { SessionStage } from "#runtime/testing/session-stage.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { ExtensionServer, frontProxy } from "#test/support/extension-server.ts";

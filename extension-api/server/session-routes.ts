@@ -1,6 +1,6 @@
 import type { SessionRelay } from "#agent-link/session-relay.ts";
 import { sessionsRoot, sessionsVersion } from "#api/session-api.ts";
-import { routeUpgrades, takeOver } from "#kube/process/route-upgrades.ts";
+import { routeUpgrades, takeOver } from "#process/route-upgrades.ts";
 import { groups } from "../groups.ts";
 import type { Api } from "./https-server.ts";
 import type { AuthorizeSession } from "./session-permission.ts";

@@ -3,9 +3,9 @@ import { group, version } from "#api/labels.ts";
 import { sessionsGroup, sessionsVersion } from "#api/session-api.ts";
 import { reviewAccess } from "#kube/access-review.ts";
 import type { Clock } from "#kube/ports.ts";
-import { Seats } from "#kube/process/seats.ts";
 import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
+import { Seats } from "#process/connection-limiter.ts";
 import { Memo } from "./memo.ts";
 
 /** What the routes of the gateway ask for. Reading a Run includes none of them. */

@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { type Dispatcher, Pool } from "undici";
 import type { AgentLink, AgentPod } from "#agent-link/port.ts";
 import type { Clock } from "#kube/ports.ts";
-import type { Place } from "./places.ts";
+import type { Place } from "./endpoints.ts";
 
 /** An agent that is not called for so long has no connections left, in milliseconds. */
 const idleMs = 60_000;

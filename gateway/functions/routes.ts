@@ -4,8 +4,8 @@ import type { Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { AccessControl } from "../access/access.ts";
 import type { AgentPools } from "./agent-pools.ts";
+import type { FunctionPlaces } from "./endpoints.ts";
 import { passAnswer } from "./pass-answer.ts";
-import type { FunctionPlaces } from "./places.ts";
 
 export interface FunctionRouteDeps {
   readonly access: AccessControl;

@@ -1,8 +1,8 @@
 import type { FastifyInstance } from "fastify";
 import type { SessionRelay } from "#agent-link/session-relay.ts";
-import { drainRun, hasEnded } from "#client/runs/runs.ts";
-import { takeOver } from "#kube/process/route-upgrades.ts";
 import { failure, StatusError } from "#kube/transport.ts";
+import { takeOver } from "#process/route-upgrades.ts";
+import { drainRun, hasEnded } from "#sdk/runs/runs.ts";
 import type { AccessControl } from "../access/access.ts";
 import { addCollection, type TaskRouteDeps } from "../tasks/routes.ts";
 

@@ -4,7 +4,7 @@ import { runtimes } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { createClient } from "#kube/client.ts";
-import { type ApiHandler, memoryTransport } from "#kube/memory.ts";
+import { type ApiHandler, memoryTransport } from "#kube/in-process-transport.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";

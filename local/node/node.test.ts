@@ -2,7 +2,7 @@ import { afterEach, expect, test } from "vitest";
 import { type ApiServer, createApiServer } from "#apiserver/index.ts";
 import { configMaps, type Pod, pods, secrets } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client } from "#kube/resource.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Random } from "#kube/ports.ts";
-import { type Certificate, isFresh, loopbackCertificate } from "#kube/tls/certificate.ts";
+import { type Certificate, isFresh, loopbackCertificate } from "#tls/certificate.ts";
 import { readText, writePrivate } from "./files.ts";
 import type { StateLayout } from "./layout.ts";
 

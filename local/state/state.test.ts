@@ -60,7 +60,7 @@ test("files that an earlier version left open to everybody are closed, and the l
   expect(openToOthers(directory)).toEqual([]);
   expect(() => open(directory)).toThrow("is in use");
   // Another process asks the kernel, which forgets the locks of a process that closes the file.
-  const lock = join(import.meta.dirname, "../../apiserver/sqlite/lock.ts");
+  const lock = join(import.meta.dirname, "../../local/apiserver/sqlite/lock.ts");
   const ask = `const { stateHolder } = await import(${JSON.stringify(lock)}); console.log(stateHolder(${JSON.stringify(directory)}));`;
   const holder = execFileSync(process.execPath, ["--input-type=module", "-e", ask], { encoding: "utf8" });
   expect(holder.trim()).toBe(String(process.pid));

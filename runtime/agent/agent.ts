@@ -10,16 +10,16 @@ import { resumption } from "#machines/attempt.ts";
 import { createBackgroundEnder, isOver } from "#runtime/agent/sharing/background.ts";
 import { type ExecutionId, type ExecutionSummary, executionKey } from "#runtime/executor-client.ts";
 import type { ArtifactStore } from "#stores/port.ts";
-import { AttemptRunner, type RunnerContext } from "./attempt-runner.ts";
-import { fits } from "./capacity.ts";
+import { AttemptRunner, type RunnerContext } from "./attempts/attempt-runner.ts";
+import { fits } from "./attempts/capacity.ts";
+import { forgetAttempt, killAttempt } from "./attempts/execute.ts";
 import type { AgentDeps } from "./deps.ts";
-import { forgetAttempt, killAttempt } from "./execute.ts";
 import { Semaphore } from "./semaphore.ts";
-import type { Service } from "./service.ts";
-import { isService } from "./services.ts";
-import { removeStrayFiles } from "./stray-files.ts";
-import { runSweeper } from "./sweeper.ts";
-import { Workspaces } from "./workspaces.ts";
+import type { Service } from "./services/service.ts";
+import { isService } from "./services/services.ts";
+import { removeStrayFiles } from "./storage/stray-files.ts";
+import { runSweeper } from "./storage/sweeper.ts";
+import { Workspaces } from "./storage/workspaces.ts";
 
 /** Clones and transfers at a time in one Pod: enough to fill a network, few enough to leave room for the programs. */
 const clones = 4;

@@ -11,7 +11,7 @@ import type { References } from "#runtime/references/port.ts";
 import type { GitFetcher } from "#runtime/source/port.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import type { WorkerPort } from "./functions/worker-port.ts";
-import type { LogKeeper } from "./log-keeper.ts";
+import type { LogKeeper } from "./logs/log-keeper.ts";
 import type { Semaphore } from "./semaphore.ts";
 
 /** The Pod that this agent is the agent of. */

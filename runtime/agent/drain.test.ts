@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { namespaces, type Pod, pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";

@@ -3,10 +3,10 @@ import type { Installation } from "#agent-link/port.ts";
 import { parseDuration } from "#api/duration.ts";
 import { type Amounts, wholeNumbers } from "#api/quantity.ts";
 import { defaultDrainMs } from "#api/runtimes.ts";
-import { choiceFlag, parseStrings, portFlag, UsageError } from "#kube/process/flags.ts";
+import { choiceFlag, parseStrings, portFlag, UsageError } from "#process/flags.ts";
 import { type StoreFlags, storeFlagNames } from "#stores/drivers.ts";
-import { type AgentAddress, agentAddress } from "./agent-address.ts";
 import type { AgentIdentity } from "./deps.ts";
+import { type AgentAddress, agentAddress } from "./services/agent-address.ts";
 
 /** An hour. */
 export const defaultSweepIntervalMs = 3_600_000;

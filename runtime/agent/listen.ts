@@ -2,7 +2,7 @@
 import { chmod, rm } from "node:fs/promises";
 import type { Server } from "node:http";
 import { type Clock, type Logger, sleep } from "#kube/ports.ts";
-import type { AgentAddress } from "./agent-address.ts";
+import type { AgentAddress } from "./services/agent-address.ts";
 
 /** Pause before a port that somebody else has is tried again. */
 const retryMs = 5000;

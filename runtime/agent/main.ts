@@ -3,9 +3,9 @@ import { diskOf } from "#files/direct-disk.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
-import { apiAccess } from "#kube/process/api-access.ts";
-import { serveHttp } from "#kube/process/http-server.ts";
 import { createLogger, systemClock, systemRandom } from "#kube/system.ts";
+import { apiAccess } from "#process/api-access.ts";
+import { serveHttp } from "#process/http-server.ts";
 import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { directChannel } from "#runtime/link/direct-channel.ts";
 import { grpcChannel } from "#runtime/link/grpc-channel.ts";
@@ -19,17 +19,17 @@ import { createSystemGit, removeLeftClones } from "#runtime/source/system-git.ts
 import { countedStore, type StoreErrors } from "#stores/counted.ts";
 import { openStore } from "#stores/drivers.ts";
 import { type Agent, createAgent } from "./agent.ts";
-import { createArtifactServer } from "./artifact-server.ts";
-import { listenForArtifacts } from "./artifact-server-http.ts";
-import { collectionMarks } from "./collection-marks.ts";
+import { createArtifactServer } from "./artifacts/artifact-server.ts";
+import { listenForArtifacts } from "./artifacts/artifact-server-http.ts";
+import { collectionMarks } from "./artifacts/collection-marks.ts";
+import { oneRun } from "./attempts/one-run.ts";
 import { createDrain } from "./drain.ts";
 import { parseFlags } from "./flags.ts";
 import { maxAnswerBytes } from "./functions/create.ts";
 import { listenForWorkers } from "./functions/worker-port.ts";
-import { LogKeeper } from "./log-keeper.ts";
-import { oneRun } from "./one-run.ts";
-import { openServices } from "./open-services.ts";
+import { LogKeeper } from "./logs/log-keeper.ts";
 import { agentRoutes } from "./probes.ts";
+import { openServices } from "./services/open-services.ts";
 
 /** Of the 30 s between the end of a drain and SIGKILL; the executor takes a few of them first. */
 const writeDownMs = 20_000;

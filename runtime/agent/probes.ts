@@ -1,6 +1,6 @@
-import type { Routes } from "#kube/process/http-server.ts";
-import { by, single } from "#kube/process/metrics.ts";
-import { probeRoutes } from "#kube/process/probes.ts";
+import type { Routes } from "#process/http-server.ts";
+import { by, single } from "#process/metrics.ts";
+import { probeRoutes } from "#process/probes.ts";
 import type { StoreErrors } from "#stores/counted.ts";
 import type { Agent } from "./agent.ts";
 import type { Drain } from "./drain.ts";

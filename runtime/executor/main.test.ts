@@ -14,10 +14,10 @@ import { startExecutor } from "#runtime/executor/main.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { type ExecutionEvent, ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
-import { shellSubject } from "#runtime/proto/conformance.ts";
-import { eventsOf, exitOf, outputOf, until, untilFirstOutput } from "#runtime/proto/conformance-tools.ts";
 import { services } from "#runtime/proto/gen/schema.gen.ts";
 import { definitionOf } from "#runtime/proto/grpc.ts";
+import { shellSubject } from "#runtime/testing/conformance.ts";
+import { eventsOf, exitOf, outputOf, until, untilFirstOutput } from "#runtime/testing/conformance-tools.ts";
 import { startTestExecutor } from "#runtime/testing/test-executor.ts";
 
 let directory = "";

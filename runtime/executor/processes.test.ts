@@ -7,7 +7,7 @@ import { type RunningExecutor, startExecutor } from "#runtime/executor/main.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import type { ExecuteRequest, ExecutionId } from "#runtime/executor-client.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
-import { eventsOf, exitOf, outputOf, until } from "#runtime/proto/conformance-tools.ts";
+import { eventsOf, exitOf, outputOf, until } from "#runtime/testing/conformance-tools.ts";
 
 let directory = "";
 let executor: RunningExecutor;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ExecuteRequest, ExecutionId } from "#runtime/executor-client.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
-import { eventsOf, exitOf, outputOf } from "#runtime/proto/conformance-tools.ts";
+import { eventsOf, exitOf, outputOf } from "#runtime/testing/conformance-tools.ts";
 import { startTestExecutor, type TestExecutor } from "#runtime/testing/test-executor.ts";
 
 let directory = "";

@@ -1,7 +1,7 @@
 /** `kruntimes inject`: brings the executor into a volume that is mounted into the user's container. Adapter: copies files. */
 import { chmod, constants, copyFile, mkdir, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { neededFlag, parseStrings, UsageError } from "#kube/process/flags.ts";
+import { neededFlag, parseStrings, UsageError } from "#process/flags.ts";
 
 const component = "inject";
 

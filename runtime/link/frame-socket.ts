@@ -1,6 +1,6 @@
 /** A socket that carries frames. */
 import type { Duplex } from "node:stream";
-import { collectAfter } from "#kube/process/garbage.ts";
+import { collectAfter } from "#process/garbage-collection.ts";
 import { encodeFrame, type Frame, FrameReader, frameBefore } from "#runtime/link/frames.ts";
 import { messageBytes } from "#runtime/proto/limits.ts";
 

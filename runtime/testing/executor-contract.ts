@@ -8,8 +8,8 @@ import {
   ExecutionNotFoundError,
   ExecutorUnavailableError,
 } from "#runtime/executor-client.ts";
-import { checks, type Subject } from "#runtime/proto/conformance.ts";
-import { eventsOf, exitOf, until } from "#runtime/proto/conformance-tools.ts";
+import { checks, type Subject } from "#runtime/testing/conformance.ts";
+import { eventsOf, exitOf, until } from "#runtime/testing/conformance-tools.ts";
 
 export interface ContractSubject extends Subject {
   /** The executor and all its processes are gone, hard. */

@@ -10,7 +10,7 @@ import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { ownConsole } from "#console/server/own-console.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
 import { startChromium } from "#test/console/browser.ts";
 

@@ -10,8 +10,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { Pool } from "undici";
 import { gatewayAddress } from "#api/gateway-api.ts";
-import { openConnection, surroundings } from "#client/cluster/connection.ts";
 import { configMaps } from "#kube/builtin.ts";
+import { openConnection, surroundings } from "#sdk/cluster/connection.ts";
 import { percentiles } from "./percentiles.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "krt-bench-"));

@@ -9,9 +9,9 @@ import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
-import { openConnection, surroundings } from "#client/cluster/connection.ts";
 import { namespaces } from "#kube/builtin.ts";
 import type { Client, ResourceClient } from "#kube/resource.ts";
+import { openConnection, surroundings } from "#sdk/cluster/connection.ts";
 import type { NameOf } from "./cpu.ts";
 
 export interface Site {

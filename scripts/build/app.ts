@@ -17,7 +17,7 @@ const programs = {
   krt: "bin/programs/krt.ts",
   "kubectl_complete-krt": "bin/programs/kubectl_complete-krt.ts",
   kruntimes: "bin/programs/kruntimes.ts",
-  index: "client/index.ts",
+  index: "sdk/typescript/index.ts",
 };
 
 /** Holds a library of the machine's architecture, which no bundle can take in: it is installed, or lies beside the programs. */

@@ -4,10 +4,10 @@ import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 
-const entry = "client/index.d.ts";
+const entry = "sdk/typescript/index.d.ts";
 
 /**
- * The declarations of `client/index.ts` and of all that these name, in the folders of the sources. A `package.json` beside them says
+ * The declarations of `sdk/typescript/index.ts` and of all that these name, in the folders of the sources. A `package.json` beside them says
  * where imports such as `#api/meta.ts` lead there.
  */
 export async function buildDeclarations(root: string, directory: string): Promise<void> {
@@ -19,25 +19,33 @@ export async function buildDeclarations(root: string, directory: string): Promis
       throw new Error(`the declarations cannot be written:\n${error.stdout}`);
     },
   );
-  const named = await namedFrom(directory, entry);
+  const { imports: aliases }: { imports: Aliases } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
+  const named = await namedFrom(directory, entry, aliases);
   // The compiler also writes those of every module that the code behind them uses.
   for (const file of await readdir(directory, { recursive: true, withFileTypes: true })) {
     const path = relative(directory, join(file.parentPath, file.name));
     if (file.isFile() && !named.has(path)) await rm(join(directory, path));
   }
-  const rooms = new Set([...named].map((path) => dirname(path).split("/")[0]));
-  const imports = Object.fromEntries([...rooms].map((room) => [`#${room}/*.ts`, `./${room}/*.d.ts`]));
+  const imports = Object.fromEntries(Object.entries(aliases).map(([alias, path]) => [`${alias}.ts`, `${path}.d.ts`]));
   await writeFile(join(directory, "package.json"), `${JSON.stringify({ type: "module", imports }, undefined, 2)}\n`);
 }
 
 /** Paths of a declaration file and of all that it and they import. */
-async function namedFrom(directory: string, first: string): Promise<ReadonlySet<string>> {
+async function namedFrom(directory: string, first: string, aliases: Aliases): Promise<ReadonlySet<string>> {
   const named = new Set([first]);
   for (const path of named) {
     const text = await readFile(join(directory, path), "utf8");
     for (const [, target = ""] of text.matchAll(/(?:from|import\()\s*"([#.][^"]+)\.ts"/g)) {
-      named.add(`${target.startsWith("#") ? target.slice(1) : join(dirname(path), target)}.d.ts`);
+      named.add(`${target.startsWith("#") ? resolveAlias(target, aliases) : join(dirname(path), target)}.d.ts`);
     }
   }
   return named;
+}
+
+/** The field `imports` of package.json. */
+type Aliases = Readonly<Record<string, string>>;
+
+function resolveAlias(name: string, aliases: Aliases): string {
+  const [alias, ...rest] = name.split("/");
+  return join(aliases[`${alias}/*`]?.replace("*", "") ?? "", ...rest);
 }

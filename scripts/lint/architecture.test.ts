@@ -22,7 +22,7 @@ const cases: Record<string, { file: string; text: string; want: string[] }> = {
   "a front end has no watch of its own": {
     file: "cli/commands/wait.ts",
     text: "await watchObject(runs, ref, options, deps);",
-    want: ["following and waiting belong into client/"],
+    want: ["following and waiting belong in sdk/typescript/"],
   },
   "a relative import is followed": {
     file: "api/kinds/run.ts",

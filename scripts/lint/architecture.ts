@@ -2,28 +2,34 @@
  * The two rules that keep the architecture what the folder names say: dependencies point one way, and only adapters
  * touch the world (clock, randomness, timers, files, sockets, processes).
  */
+import { posix } from "node:path";
+import manifest from "../../package.json" with { type: "json" };
 
-/** What each folder may import from, besides itself. Siblings never import each other. */
+/** What each layer may import from, besides itself. A layer is a folder that has an alias in package.json. */
 export const layers: Readonly<Record<string, readonly string[]>> = {
   api: [],
   machines: ["api"],
   kube: ["api", "machines"],
-  "agent-link": ["api", "kube"],
-  files: ["api", "kube"],
-  stores: ["api", "kube", "files"],
-  workflows: ["api", "machines", "kube", "stores"],
-  controllers: ["api", "agent-link", "machines", "kube", "files", "stores", "workflows"],
-  webhook: ["api", "machines", "kube", "files", "stores", "workflows"],
-  "extension-api": ["api", "agent-link", "machines", "kube", "files", "stores", "workflows", "client"],
-  gateway: ["api", "agent-link", "machines", "kube", "files", "stores", "workflows", "client"],
-  runtime: ["api", "agent-link", "machines", "kube", "files", "stores", "workflows"],
-  apiserver: ["api", "machines", "kube", "files", "stores", "workflows"],
-  client: ["api", "machines", "kube", "files", "stores", "workflows"],
+  tls: ["api", "kube"],
+  process: ["api", "machines", "kube", "tls"],
+  "agent-link": ["api", "kube", "process", "tls"],
+  files: ["api", "kube", "process", "tls"],
+  stores: ["api", "kube", "process", "tls", "files"],
+  workflows: ["api", "machines", "kube", "process", "tls", "stores"],
+  controllers: ["api", "agent-link", "machines", "kube", "process", "tls", "files", "stores", "workflows"],
+  webhook: ["api", "machines", "kube", "process", "tls", "files", "stores", "workflows"],
+  "extension-api": ["api", "agent-link", "machines", "kube", "process", "tls", "files", "stores", "workflows", "sdk"],
+  gateway: ["api", "agent-link", "machines", "kube", "process", "tls", "files", "stores", "workflows", "sdk"],
+  runtime: ["api", "agent-link", "machines", "kube", "process", "tls", "files", "stores", "workflows"],
+  apiserver: ["api", "machines", "kube", "process", "tls", "files", "stores", "workflows"],
+  sdk: ["api", "machines", "kube", "process", "tls", "files", "stores", "workflows"],
   local: [
     "api",
     "agent-link",
     "machines",
     "kube",
+    "process",
+    "tls",
     "files",
     "stores",
     "workflows",
@@ -34,19 +40,20 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
     "runtime",
     "apiserver",
   ],
-  console: ["api", "machines", "kube", "workflows", "client"],
-  cli: ["api", "machines", "kube", "workflows", "client"],
+  console: ["api", "machines", "kube", "process", "tls", "workflows", "sdk"],
+  cli: ["api", "machines", "kube", "process", "tls", "workflows", "sdk"],
 };
 
-/** Where `krt` is no client but starts a server in its own process, and the folders that these places may import besides. */
+/** Additional layers that some files may import, mostly where `krt` starts a server in its own process. */
 const hosts: Readonly<Record<string, readonly string[]>> = {
+  "kube/testing/": ["tls"],
   "cli/local/": ["local"],
   "cli/system/machine.ts": ["local"],
   "cli/lint/server.ts": ["apiserver", "local"],
   "cli/commands/console.ts": ["console", "local"],
 };
 
-/** Front ends follow and wait by `client/`. The console's server passes watches on as they are, whatever their kind. */
+/** Front ends follow and wait by `sdk/typescript/`. The console's server passes watches on as they are, whatever their kind. */
 const watching = {
   pattern: /\b(watchObject|createInformer)\(/,
   refusedIn: ["cli/", "console/"],
@@ -72,11 +79,11 @@ export const adapters: readonly string[] = [
   "kube/kubeconfig/",
   "kube/proxy.ts",
   "kube/web-socket.ts",
-  "kube/process/api-access.ts",
-  "kube/process/certificate-files.ts",
-  "kube/process/http-server.ts",
-  "kube/process/server-limits.ts",
-  "kube/process/signals.ts",
+  "lib/process/api-access.ts",
+  "lib/process/certificate-files.ts",
+  "lib/process/http-server.ts",
+  "lib/process/server-limits.ts",
+  "lib/process/signals.ts",
   "runtime/testing/executor-contract.ts",
   "runtime/executor/interpreter.ts",
   "runtime/executor/main.ts",
@@ -96,62 +103,62 @@ export const adapters: readonly string[] = [
   "runtime/executor/stderr-logger.ts",
   "runtime/testing/test-executor.ts",
   "runtime/injector/main.ts",
-  "runtime/proto/conformance.ts",
-  "runtime/proto/shell-program.ts",
-  "files/anchor.ts",
-  "files/remove-tree.ts",
-  "files/system-files.ts",
+  "runtime/testing/conformance.ts",
+  "runtime/testing/shell-program.ts",
+  "lib/files/anchor.ts",
+  "lib/files/remove-tree.ts",
+  "lib/files/system-files.ts",
   "runtime/references/system-references.ts",
   "runtime/source/directory-size.ts",
   "runtime/source/place-checkout.ts",
   "runtime/source/run-git.ts",
   "runtime/source/system-git.ts",
-  "runtime/agent/artifact-server-http.ts",
+  "runtime/agent/artifacts/artifact-server-http.ts",
   "runtime/agent/functions/call-route.ts",
-  "runtime/agent/collection-marks.ts",
+  "runtime/agent/artifacts/collection-marks.ts",
   "runtime/agent/functions/worker-port.ts",
   "runtime/agent/listen.ts",
-  "runtime/agent/service-port.ts",
+  "runtime/agent/services/service-port.ts",
   "workflows/testing/",
-  "client/artifacts/download-files.ts",
-  "client/artifacts/http-over.ts",
-  "client/cluster/connection.ts",
+  "sdk/typescript/artifacts/download-files.ts",
+  "sdk/typescript/artifacts/http-over.ts",
+  "sdk/typescript/cluster/connection.ts",
   "console/read-file.ts",
-  "kube/process/server-life.ts",
+  "lib/process/server-lifecycle.ts",
   "console/server/sockets.ts",
   "console/server/trusting-fetch.ts",
   "console/web/browser/",
-  "client/gateway/gateway.ts",
+  "sdk/typescript/gateway/gateway.ts",
   "extension-api/server/https-server.ts",
   "gateway/functions/agent-pools.ts",
   "gateway/server.ts",
-  "apiserver/http/gather.ts",
-  "apiserver/http/listener.ts",
-  "apiserver/http/port-forward.ts",
-  "apiserver/http/upgrades.ts",
+  "local/apiserver/http/gather.ts",
+  "local/apiserver/http/listener.ts",
+  "local/apiserver/http/port-forward.ts",
+  "local/apiserver/http/upgrades.ts",
   "local/logs/log-file.ts",
   "local/node/file-lines.ts",
   "local/node/log-segments.ts",
   "local/node/system-directories.ts",
   "local/node/system-processes.ts",
-  "apiserver/openapi/model-files.ts",
-  "apiserver/sqlite/database.ts",
-  "apiserver/sqlite/lock.ts",
-  "apiserver/sqlite/private-file.ts",
-  "apiserver/sqlite/reserve.ts",
+  "local/apiserver/openapi/model-files.ts",
+  "local/apiserver/sqlite/database.ts",
+  "local/apiserver/sqlite/lock.ts",
+  "local/apiserver/sqlite/private-file.ts",
+  "local/apiserver/sqlite/reserve.ts",
   "local/state/files.ts",
-  "agent-link/links.ts",
-  "agent-link/session-relay.ts",
-  "kube/process/route-upgrades.ts",
-  "runtime/agent/pod-key.ts",
+  "lib/agent-link/links.ts",
+  "lib/agent-link/session-relay.ts",
+  "lib/process/route-upgrades.ts",
+  "runtime/agent/services/pod-key.ts",
   "runtime/logs/spool.ts",
-  "runtime/agent/kept-log-route.ts",
+  "runtime/agent/logs/kept-log-route.ts",
   "gateway/functions/pass-answer.ts",
   "gateway/access/credentials.ts",
-  "runtime/agent/one-run.ts",
-  "files/disk.ts",
-  "files/direct-disk.ts",
-  "files/direct-skeletons.ts",
+  "runtime/agent/attempts/one-run.ts",
+  "lib/files/disk.ts",
+  "lib/files/direct-disk.ts",
+  "lib/files/direct-skeletons.ts",
   "cli/system/",
   "cli/mcp/http.ts",
 ];
@@ -226,7 +233,7 @@ export function touchesWorld(text: string): boolean {
  * @param file path from the root of the project, with `/`
  */
 export function check(file: string, text: string): Finding[] {
-  const layer = file.split("/")[0] ?? "";
+  const layer = layerOf(file);
   const below = layers[layer];
   if (below === undefined || file.endsWith(".test.ts")) return [];
   const allowed = [...below, ...Object.entries(hosts).flatMap(([place, more]) => (isIn(file, place) ? more : []))];
@@ -258,7 +265,7 @@ export function check(file: string, text: string): Finding[] {
       const match = pattern.exec(content);
       if (match) find(index + 1, `${match[0].trim()} touches the world; use ${instead}`);
     }
-    if (!mayWatch && watching.pattern.test(content)) find(index + 1, "following and waiting belong into client/");
+    if (!mayWatch && watching.pattern.test(content)) find(index + 1, "following and waiting belong in sdk/typescript/");
   }
   return findings;
 }
@@ -266,11 +273,14 @@ export function check(file: string, text: string): Finding[] {
 /** The layer that an import leads to, or undefined for a package. */
 function targetLayer(file: string, name: string): string | undefined {
   if (name.startsWith("#")) return name.slice(1).split("/")[0];
-  if (!name.startsWith(".")) return undefined;
-  const parts = file.split("/").slice(0, -1);
-  for (const part of name.split("/")) {
-    if (part === "..") parts.pop();
-    else if (part !== ".") parts.push(part);
-  }
-  return parts[0];
+  return name.startsWith(".") ? layerOf(posix.join(posix.dirname(file), name)) : undefined;
 }
+
+/** Longest first, because `local/apiserver/` is a layer inside `local/`. */
+const folders = Object.entries(manifest.imports)
+  .map(([alias, path]) => ({ layer: alias.slice(1, -2), folder: path.slice(2, -1) }))
+  .sort((a, b) => b.folder.length - a.folder.length);
+
+/** The layer that a file belongs to, or its top-level folder if it is in none. */
+export const layerOf = (file: string): string =>
+  folders.find(({ folder }) => file.startsWith(folder))?.layer ?? file.split("/")[0] ?? "";

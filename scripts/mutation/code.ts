@@ -3,7 +3,7 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { Stryker } from "@stryker-mutator/core";
 import { type Equivalent, equivalents } from "./equivalents.ts";
-import { excludedMutations, type Place, placesOf, sample } from "./places.ts";
+import { excludedMutations, type Place, placesOf, sample } from "./sites.ts";
 
 /** Where faults are put, with the tests that look for them. */
 const areas = {
@@ -16,7 +16,7 @@ const areas = {
   workflows: ["workflows/**/*.test.ts", "cli/manifests/*.test.ts"],
   webhook: ["webhook/**/*.test.ts"],
   "extension-api": ["extension-api/**/*.test.ts"],
-  client: ["{client,cli}/**/*.test.ts", "test/integration/library.test.ts"],
+  sdk: ["{sdk/typescript,cli}/**/*.test.ts", "test/integration/library.test.ts"],
 } as const satisfies Readonly<Record<string, readonly string[]>>;
 export type Area = keyof typeof areas;
 export const areaNames = Object.keys(areas).filter((name): name is Area => name in areas);

@@ -12,13 +12,13 @@ const forTypes = "what it asks for cannot be there at that place: the question i
 
 export const equivalents: readonly Equivalent[] = [
   {
-    file: "client/artifacts/download-files.ts",
+    file: "sdk/typescript/artifacts/download-files.ts",
     line: "done += (await this.#file.write(bytes, done, bytes.length - done, position + done)).bytesWritten;",
     replacements: ["bytes.length + done", "position - done"],
     why: "a file of this machine takes what is written whole, or fails",
   },
   {
-    file: "client/workflows/step-runs.ts",
+    file: "sdk/typescript/workflows/step-runs.ts",
     line: "if (status !== undefined && attempt === current) addCurrent(status, add);",
     replacements: ["true"],
     why: forTypes,
@@ -150,13 +150,13 @@ export const equivalents: readonly Equivalent[] = [
     why: "a function without a return gives undefined, too",
   },
   {
-    file: "client/workflows/tree-model.ts",
+    file: "sdk/typescript/workflows/tree-model.ts",
     line: "return below.length === 0 ? node : { ...node, children: [...node.children, ...below] };",
     replacements: ["false"],
     why: "a copy with no more children is the same node",
   },
   {
-    file: "client/artifacts/port-forward.ts",
+    file: "sdk/typescript/artifacts/port-forward.ts",
     line: "if (channel === data) return bytes;",
     replacements: ["true"],
     why: "one port has two channels, and the other one was dealt with",

@@ -27,7 +27,7 @@ if ! has_image "$base"; then
   say "a Debian to build on is there"
 fi
 PATH="$root/node_modules/.bin:$PATH" node "$root/scripts/bundle.ts" "$root/dist"
-for each in kruntimes:Dockerfile kruntimes-bash:Dockerfile.bash kruntimes-python:Dockerfile.python; do
+for each in kruntimes:Dockerfile kruntimes-bash:images/bash.Dockerfile kruntimes-python:images/python.Dockerfile; do
   image="localhost/${each%%:*}:test"
   build_image "$image" "$root/${each#*:}" "$root" --build-arg "DEBIAN=$base"
   say "$image is built"

@@ -6,8 +6,8 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
-import { runConformance } from "#runtime/proto/conformance.ts";
-import { eventsOf, exitOf, outputOf } from "#runtime/proto/conformance-tools.ts";
+import { runConformance } from "#runtime/testing/conformance.ts";
+import { eventsOf, exitOf, outputOf } from "#runtime/testing/conformance-tools.ts";
 import { Roots, runInRoot, startInRoot } from "./roots.ts";
 
 const inject = [

@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { KubeObject } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
-import { createLogs, fromStart, type LogItem } from "#client/logs/logs.ts";
 import { namespaces, pods } from "#kube/builtin.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
+import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { held, inPod, letGo } from "./inside.ts";
 import { KrtUser } from "./krt.ts";
 import {

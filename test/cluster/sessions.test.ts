@@ -2,10 +2,10 @@
 
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
-import type { Place } from "#client/place.ts";
-import { openSession } from "#client/sessions/open.ts";
 import { networkPolicies, pods } from "#kube/builtin.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
+import type { Place } from "#sdk/context.ts";
+import { openSession } from "#sdk/sessions/open.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { KrtUser } from "./krt.ts";
 import { bashRuntime, installPlatform, platformNamespace, podsOf, readyRuntime } from "./platform.ts";

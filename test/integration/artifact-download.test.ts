@@ -6,13 +6,13 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { podPorts } from "#api/pod-layout.ts";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { type Artifacts, createArtifacts } from "#client/artifacts/artifacts.ts";
-import { systemDownloadFiles } from "#client/artifacts/download-files.ts";
-import { getOver } from "#client/artifacts/http-over.ts";
-import { forwardPort } from "#client/artifacts/port-forward.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
+import { type Artifacts, createArtifacts } from "#sdk/artifacts/artifacts.ts";
+import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
+import { getOver } from "#sdk/artifacts/http-over.ts";
+import { forwardPort } from "#sdk/artifacts/port-forward.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 
 let cluster: TestCluster;

@@ -6,10 +6,10 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { systemMachine } from "#cli/system/machine.ts";
-import { type OpenSessionOptions, openSession } from "#client/sessions/open.ts";
 import { createClient } from "#kube/client.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
+import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
 import { bashRun, bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 
 let cluster: TestCluster;

@@ -8,7 +8,7 @@ import { intentHeader, loginExpiredCode } from "#console/protocol.ts";
 import { sessionMs } from "#console/server/login.ts";
 import type { Console } from "#console/server/server.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
 import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/console/many.ts";
 import { ConsolePage } from "./support/console-page.ts";

@@ -5,9 +5,9 @@ import { readFile, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { findGateway } from "#client/gateway/place.ts";
-import { connectGateway } from "#client/index.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
+import { findGateway } from "#sdk/gateway/address.ts";
+import { connectGateway } from "#sdk/index.ts";
 import { freePort } from "#test/support/free-port.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 

@@ -9,8 +9,8 @@ import { gatewayAddress } from "#api/gateway-api.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { sessionProtocol } from "#api/session-api.ts";
-import { connect, connectGateway } from "#client/index.ts";
 import { configMaps, persistentVolumeClaims } from "#kube/builtin.ts";
+import { connect, connectGateway } from "#sdk/index.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 
 let cluster: TestCluster;

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { annotations, labels } from "#api/labels.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
-import { oneRun } from "#runtime/agent/one-run.ts";
+import { oneRun } from "#runtime/agent/attempts/one-run.ts";
 import { bashRun, bashRuntime, claim, TestCluster } from "./support/cluster.ts";
 
 let cluster: TestCluster;

@@ -1,8 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
-import { type Cluster, connect, FunctionAnswerError, FunctionNotReadyError } from "#client/index.ts";
 import { secrets } from "#kube/builtin.ts";
+import { type Cluster, connect, FunctionAnswerError, FunctionNotReadyError } from "#sdk/index.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 
 const password = "hunter2hunter2";

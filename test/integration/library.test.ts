@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
+import { persistentVolumeClaims } from "#kube/builtin.ts";
 import {
   type Cluster,
   connect,
@@ -12,8 +13,7 @@ import {
   type OutputItem,
   runs,
   StatusError,
-} from "#client/index.ts";
-import { persistentVolumeClaims } from "#kube/builtin.ts";
+} from "#sdk/index.ts";
 import { bashRuntime, claim, TestCluster } from "./support/cluster.ts";
 
 let server: TestCluster;

@@ -11,10 +11,10 @@ import { runs, runtimes } from "#api/resources.ts";
 import { serveMcpHttp } from "#cli/mcp/http.ts";
 import { maxImageBytes } from "#cli/mcp/read-file.ts";
 import { idleTimeoutSeconds, Sandbox } from "#cli/mcp/sandbox.ts";
-import { openSession } from "#client/sessions/open.ts";
 import { createClient } from "#kube/client.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { openSession } from "#sdk/sessions/open.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 import { programOf } from "./support/entry.ts";
 

@@ -10,7 +10,7 @@ import { createApiServer } from "#apiserver/index.ts";
 import { runCommand } from "#cli/main.ts";
 import { fakeEnvironment, fakeFiles } from "#cli/testing/fake-environment.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";

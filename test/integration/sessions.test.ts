@@ -3,13 +3,13 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import { decodeMessage, encodeMessage, type ServerMessage, sessionPath, sessionProtocol } from "#api/session-api.ts";
 import { systemMachine } from "#cli/system/machine.ts";
-import type { Place } from "#client/place.ts";
-import { cancelRun } from "#client/runs/runs.ts";
-import { type OpenSessionOptions, openSession } from "#client/sessions/open.ts";
-import { joinSession } from "#client/sessions/session.ts";
 import { createClient } from "#kube/client.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import type { MessageSocket, Transport } from "#kube/transport.ts";
+import type { Place } from "#sdk/context.ts";
+import { cancelRun } from "#sdk/runs/runs.ts";
+import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
+import { joinSession } from "#sdk/sessions/session.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 
 let cluster: TestCluster;

@@ -11,7 +11,7 @@ import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer, createMemoryStorage } from "#apiserver/index.ts";
 import { apiVersionOf } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";

@@ -1,5 +1,5 @@
 import type { ApiServer, FaultRequest, WatchEventFault, WatchInfo } from "#apiserver/index.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import { type Clock, sleep } from "#kube/ports.ts";
 import { type ApiRequest, type Transport, TransportError } from "#kube/transport.ts";
 import type { Faults } from "./faults.ts";

@@ -12,7 +12,7 @@ import {
   type UserInfo,
 } from "#apiserver/index.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";

@@ -2,7 +2,7 @@ import { useLocation } from "preact-iso";
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { objectPath, runPath, withQuery } from "../model/paths.ts";
-import { Behind } from "../parts/behind.tsx";
+import { Behind } from "../parts/detail-tabs.tsx";
 import { LogView } from "../parts/log-view.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";

@@ -4,11 +4,11 @@ import { annotations, labels } from "#api/labels.ts";
 import { capacityOf, replicasOf } from "#api/runtimes.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { useObjects } from "../live/objects.ts";
-import { Behind } from "../parts/behind.tsx";
+import { Behind } from "../parts/detail-tabs.tsx";
+import { Trouble } from "../parts/error-message.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
-import { Trouble } from "../parts/trouble.tsx";
 import { runColumns } from "./runs.tsx";
 import { Meter, slotsOf } from "./runtimes.tsx";
 

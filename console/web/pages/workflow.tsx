@@ -6,7 +6,7 @@ import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { useRights } from "../live/rights.ts";
 import { listPath, runPath, withQuery } from "../model/paths.ts";
-import { Behind } from "../parts/behind.tsx";
+import { Behind } from "../parts/detail-tabs.tsx";
 import { Field } from "../parts/field.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 

@@ -2,12 +2,12 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { useObjects } from "../live/objects.ts";
 import { objectPath } from "../model/paths.ts";
-import { Behind } from "../parts/behind.tsx";
+import { Behind } from "../parts/detail-tabs.tsx";
+import { Trouble } from "../parts/error-message.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
 import { Table } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
-import { Trouble } from "../parts/trouble.tsx";
 import { Why } from "../parts/why.tsx";
 import { runColumns } from "./runs.tsx";
 

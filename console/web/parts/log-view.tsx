@@ -2,7 +2,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/ho
 import type { LogTopic } from "#console/protocol.ts";
 import { type LogLine, useLog } from "../live/log.ts";
 import { piecesOf, plainText } from "../model/ansi.ts";
-import { Trouble } from "./trouble.tsx";
+import { Trouble } from "./error-message.tsx";
 
 /** Height of a line in pixels; the style sheet has the same. Targets have at least 24 (WCAG 2.2, 2.5.8). */
 const lineHeight = 24;

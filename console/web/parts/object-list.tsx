@@ -5,8 +5,8 @@ import { useTitle } from "../browser/page.ts";
 import { useObjects } from "../live/objects.ts";
 import { withQuery } from "../model/paths.ts";
 import { type View, views } from "../model/views.ts";
+import { Trouble } from "./error-message.tsx";
 import { type Column, Table } from "./table.tsx";
-import { Trouble } from "./trouble.tsx";
 
 interface Props<T extends KubeObject> {
   readonly resource: View;

@@ -5,7 +5,7 @@ import { useTitle } from "../browser/page.ts";
 import { useObject } from "../live/objects.ts";
 import { listPath } from "../model/paths.ts";
 import { views } from "../model/views.ts";
-import { Trouble } from "./trouble.tsx";
+import { Trouble } from "./error-message.tsx";
 
 interface Props<T extends KubeObject> {
   readonly resource: Watchable & keyof typeof views;

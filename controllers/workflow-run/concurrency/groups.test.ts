@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import { lackOf } from "#client/workflows/tree-model.ts";
+import { lackOf } from "#sdk/workflows/tree-model.ts";
 import { job, WorkflowStage } from "#test/model/arrangements/workflow-stage.ts";
 
 const namespace = "default";

@@ -15,8 +15,8 @@ import {
   type StepMover,
   stepCourse,
 } from "./chain.ts";
+import { actionPlace, type StepPlace } from "./context.ts";
 import { actionDeadline, observeAction } from "./observe-action.ts";
-import { actionPlace, type StepPlace } from "./place.ts";
 
 /** The steps of an Action: a chain in a chain. */
 export const actionMover: StepMover<ActionWork> = { advance: advanceAction, deadline: actionDeadline };

@@ -10,7 +10,7 @@ import { type Budget, shortMessage } from "../budget.ts";
 import { type Course, progressOfEnding } from "../cleanup.ts";
 import { asks, holds, notMet, progressOfSteps } from "../conditions.ts";
 import type { JobContext } from "../job-context.ts";
-import { outerValues, ownValues, type StepPlace } from "./place.ts";
+import { outerValues, ownValues, type StepPlace } from "./context.ts";
 
 /** An effect of a step; `parent` is the step that uses the Action whose step it is. */
 export type PlacedEffect = StepEffect & { readonly parent?: string };

@@ -3,8 +3,8 @@ import { settle } from "#machines/lib/settle.ts";
 import { restoreStepGate, stepGateMachine, stepGateStatus } from "#machines/step-gate.ts";
 import type { GateWork, StepPlan } from "#workflows/plan.ts";
 import { type AdvancedStep, type Chain, hasTurn, refusal, type StepMover } from "./chain.ts";
+import type { StepPlace } from "./context.ts";
 import { gateDeadline, observeGate, observeGateTurn } from "./observe-gate.ts";
-import type { StepPlace } from "./place.ts";
 
 /** A gate: it waits for a Resume, or for its time. */
 export const gateMover: StepMover<GateWork> = { advance: advanceGate, deadline: (_, step) => gateDeadline(step) };

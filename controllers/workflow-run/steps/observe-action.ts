@@ -9,7 +9,7 @@ import type { Course } from "../cleanup.ts";
 import { holds } from "../conditions.ts";
 import { type JobContext, whyGone, workspaceOf } from "../job-context.ts";
 import { hasStopped, leftBehind, observeSum } from "../work/observe-chain.ts";
-import { ownValues, type StepPlace } from "./place.ts";
+import { ownValues, type StepPlace } from "./context.ts";
 
 /** A step that uses an Action, and what its decisions look at. */
 export interface ActionContext {

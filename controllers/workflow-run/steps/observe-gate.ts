@@ -4,7 +4,7 @@ import type { StepGateEvent } from "#machines/step-gate.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { gateOutputs } from "#workflows/gate-outputs.ts";
 import type { GateWork, StepPlan } from "#workflows/plan.ts";
-import { ownValues, type StepPlace } from "./place.ts";
+import { ownValues, type StepPlace } from "./context.ts";
 
 /** What is due for a gate whose turn it is. */
 export function observeGateTurn(place: StepPlace, plan: StepPlan, work: GateWork, now: number): StepGateEvent {

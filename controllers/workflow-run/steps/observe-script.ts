@@ -13,7 +13,7 @@ import { type JobContext, whyGone, workspaceOf } from "../job-context.ts";
 import { messageOf } from "../waiting.ts";
 import { firstSeen, observeAbsence, sightingDelayMs } from "../work/observe-child.ts";
 import { cannotStart } from "./chain.ts";
-import { ownValues, type StepPlace } from "./place.ts";
+import { ownValues, type StepPlace } from "./context.ts";
 
 /** One step that is a script, and what its decisions look at. */
 export interface StepContext {

@@ -5,8 +5,8 @@ import { restoreStep, stepMachine, stepStatus } from "#machines/step.ts";
 import type { ScriptWork, StepPlan } from "#workflows/plan.ts";
 import type { JobContext } from "../job-context.ts";
 import { type AdvancedStep, type Chain, hasTurn, jobWith, refusal, type StepMover, stepCourse } from "./chain.ts";
+import type { StepPlace } from "./context.ts";
 import { observeRun, observeTurn, type StepContext } from "./observe-script.ts";
-import type { StepPlace } from "./place.ts";
 
 /** A script: one child Run. */
 export const scriptMover: StepMover<ScriptWork> = { advance: advanceRun, deadline: () => undefined };

@@ -8,7 +8,7 @@ import type { Template } from "#workflows/expressions/compile.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
 import { type Budget, noRoom } from "../budget.ts";
 import type { Course } from "../cleanup.ts";
-import { outerValues, type StepPlace } from "../steps/place.ts";
+import { outerValues, type StepPlace } from "../steps/context.ts";
 
 /** What the end of a chain looks at. */
 export interface ChainEnd {

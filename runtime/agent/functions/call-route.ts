@@ -3,8 +3,8 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
 import type { ApiStatus } from "#api/meta.ts";
-import { drained } from "#kube/process/drained.ts";
 import { failure } from "#kube/transport.ts";
+import { drained } from "#process/drained.ts";
 import type { FunctionAnswer, FunctionCall } from "./call.ts";
 import { callStatus } from "./call-status.ts";
 import { streamFormat } from "./stream-format.ts";

@@ -1,7 +1,7 @@
 import type { ApiStatus } from "#api/meta.ts";
 import type { Logger } from "#kube/ports.ts";
 import { failure, type MessageSocket } from "#kube/transport.ts";
-import type { Service } from "#runtime/agent/service.ts";
+import type { Service } from "#runtime/agent/services/service.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import type { FunctionAnswer, FunctionCall } from "./call.ts";
 import { findHandler, type Handler } from "./handler.ts";

@@ -12,7 +12,7 @@ import {
 import type { Files } from "#files/port.ts";
 import type { Logger } from "#kube/ports.ts";
 import { failure, type MessageSocket } from "#kube/transport.ts";
-import type { Service } from "#runtime/agent/service.ts";
+import type { Service } from "#runtime/agent/services/service.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { checkMessage, checkOperation } from "./check-message.ts";
 import { type CommandDeps, Commands } from "./commands.ts";

@@ -5,7 +5,6 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { New } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { createLogs, fromStart, type LogItem } from "#client/logs/logs.ts";
 import { namespaces, type Pod, pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
@@ -14,6 +13,7 @@ import type { Client } from "#kube/resource.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import type { Transport } from "#kube/transport.ts";
+import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { type CpuTimes, countCpu, type NameOf } from "../cpu.ts";
 import { messageOf } from "./recording.ts";
 

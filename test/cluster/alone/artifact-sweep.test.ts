@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { parseTime } from "#api/time.ts";
 import { leases } from "#kube/builtin.ts";
-import { sweepLease } from "#runtime/agent/sweeper.ts";
+import { sweepLease } from "#runtime/agent/storage/sweeper.ts";
 import { besideAgent, type PodRef } from "../inside.ts";
 import { bashRun, bashRuntime, finished, installPlatform, readyRuntime } from "../platform.ts";
 import { adminClient, apply, testNamespace, until, untilGone } from "../support.ts";

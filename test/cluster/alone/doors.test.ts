@@ -2,13 +2,13 @@
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { sessionPath, sessionProtocol } from "#api/session-api.ts";
-import { findGateway } from "#client/gateway/place.ts";
-import { connectGateway } from "#client/index.ts";
-import { openSession } from "#client/sessions/open.ts";
 import type { Client } from "#kube/resource.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import type { MessageSocket } from "#kube/transport.ts";
 import { openWebSocket } from "#kube/web-socket.ts";
+import { findGateway } from "#sdk/gateway/address.ts";
+import { connectGateway } from "#sdk/index.ts";
+import { openSession } from "#sdk/sessions/open.ts";
 import { ConsolePage } from "#test/integration/support/console-page.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { freePort } from "#test/support/free-port.ts";

@@ -1,10 +1,10 @@
 /** Sessions under load and faults. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
-import { openSession } from "#client/sessions/open.ts";
 import { createClient } from "#kube/client.ts";
 import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
 import type { MessageSocket, Transport } from "#kube/transport.ts";
+import { openSession } from "#sdk/sessions/open.ts";
 import { crash } from "../inside.ts";
 import { crashControlPlane } from "../leader.ts";
 import { bashRuntime, clientAs, installPlatform, readyRuntime, release } from "../platform.ts";

@@ -2,9 +2,9 @@
 import { execFileSync, spawn } from "node:child_process";
 import { afterAll, expect, inject, onTestFinished, test, vi } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
-import { findGateway } from "#client/gateway/place.ts";
-import { connectGateway } from "#client/index.ts";
 import { secrets } from "#kube/builtin.ts";
+import { findGateway } from "#sdk/gateway/address.ts";
+import { connectGateway } from "#sdk/index.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { collector } from "#test/support/collector.ts";
 import { freePort } from "#test/support/free-port.ts";

@@ -5,7 +5,7 @@ import type { KubeObject, New } from "#api/meta.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { configMaps, pods, replicaSets } from "#kube/builtin.ts";
-import type { ApiHandler } from "#kube/memory.ts";
+import type { ApiHandler } from "#kube/in-process-transport.ts";
 import { pathOf, type ResourceType } from "#kube/resource.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";

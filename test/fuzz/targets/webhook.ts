@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { failure, StatusError } from "#kube/transport.ts";

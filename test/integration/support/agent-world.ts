@@ -7,7 +7,7 @@ import { type ApiServer, createApiServer } from "#apiserver/index.ts";
 import type { Files } from "#files/port.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client } from "#kube/resource.ts";
 import { memoryLogger } from "#kube/testing/memory-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";

@@ -7,7 +7,6 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject, New } from "#api/meta.ts";
 import { actions, persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
-import { createLogs, fromStart, type LogItem } from "#client/logs/logs.ts";
 import { apiVersionOf, type Pod, persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
@@ -15,6 +14,7 @@ import { silentLogger } from "#kube/silent-logger.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import type { Transport } from "#kube/transport.ts";
 import { type Cluster, type ClusterOptions, startCluster } from "#local/cluster.ts";
+import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { componentEntry } from "./entry.ts";
 import { until } from "./until.ts";
 

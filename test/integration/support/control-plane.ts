@@ -5,7 +5,7 @@ import { type AdmissionRule, type ApiServer, createApiServer } from "#apiserver/
 import { type ControllerDeps, createInformers, type Informers, startInformers } from "#controllers/informers.ts";
 import { createClient } from "#kube/client.ts";
 import type { Controller } from "#kube/controller.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";

@@ -2,7 +2,7 @@ import { type ControllerDeps, createInformers, startInformers } from "#controlle
 import { createWorkflowActionController } from "#controllers/workflow-action/index.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { type Transport, TransportError } from "#kube/transport.ts";

@@ -9,7 +9,7 @@ import { type CustomResourceDefinition, createApiServer } from "#apiserver/index
 import { createScheduler, type Scheduler } from "#controllers/scheduler/index.ts";
 import { controllerReference, type Pod, pods, type ReplicaSet, replicaSets, type Volume } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
-import { memoryTransport } from "#kube/memory.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Logger } from "#kube/ports.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";

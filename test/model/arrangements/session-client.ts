@@ -1,5 +1,5 @@
 import { encodeMessage } from "#api/session-api.ts";
-import type { Service } from "#runtime/agent/service.ts";
+import type { Service } from "#runtime/agent/services/service.ts";
 import type { AgentWorld } from "#test/integration/support/agent-world.ts";
 
 /** A client sends a command to the session of a Run, and leaves. */

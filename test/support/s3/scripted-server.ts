@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
-import type { KeyPair } from "#kube/process/http-server.ts";
+import type { KeyPair } from "#process/http-server.ts";
 import { operationOf, type S3Answer, S3Objects, type S3Request } from "./objects.ts";
 
 /** Another answer; a reset before the body was read; no answer; half of the answer and then nothing; a byte of the request changed. */

@@ -1,0 +1,170 @@
+/** Both ends of the link, with real TLS and the API server of the local cluster. */
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { type AddressInfo, connect as connectPlain } from "node:net";
+import type { Duplex } from "node:stream";
+import { text } from "node:stream/consumers";
+import { connect } from "node:tls";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { sessionProtocol } from "#api/session-api.ts";
+import { createApiServer } from "#apiserver/index.ts";
+import { configMaps, leases, pods } from "#kube/builtin.ts";
+import { createClient } from "#kube/client.ts";
+import { memoryTransport } from "#kube/in-process-transport.ts";
+import type { Client } from "#kube/resource.ts";
+import { silentLogger as logger } from "#kube/silent-logger.ts";
+import { systemClock as clock, systemRandom as random } from "#kube/system.ts";
+import { VirtualClock } from "#kube/testing/virtual-clock.ts";
+import { type ServicePort, serveServices } from "#runtime/agent/services/service-port.ts";
+import { getOver } from "#sdk/artifacts/http-over.ts";
+import { stream } from "#stores/testing/streams.ts";
+import { loopbackCertificate } from "#tls/certificate.ts";
+import { keepEndpointPublished, publishEndpoint, publishedEndpoint } from "./agent-lease.ts";
+import { callerKeys, publishKey } from "./caller-keys.ts";
+import { tlsLink } from "./links.ts";
+import { type CallerName, callerNames } from "./port.ts";
+import { SessionRelay } from "./session-relay.ts";
+
+const installation = { namespace: "default", name: "k" };
+const pod = { namespace: "default", name: "p", uid: "p-uid" };
+const newPair = () => loopbackCertificate(clock.now(), random);
+let client: Client;
+let agent: ServicePort;
+let port: number;
+let ending: AbortController;
+
+beforeEach(async () => {
+  ending = new AbortController();
+  const api = createApiServer({ crds: [], clock, random });
+  ending.signal.addEventListener("abort", () => api.close());
+  client = createClient(memoryTransport(api, clock));
+  for (const caller of callerNames)
+    await client.of(configMaps).create({ metadata: { namespace: "default", name: `k-${caller}-keys` } });
+  const keeper = { open: async () => ({ read: () => stream("log"), close: async () => {} }) };
+  const identify = callerKeys({ client, clock, installation });
+  agent = await serveServices(
+    { host: "127.0.0.1", port: 0, pair: newPair(), identify },
+    { clock, logger, keeper, find: () => undefined },
+  );
+  port = Number(new URL(agent.endpoint.url).port);
+});
+afterEach(() => {
+  agent.close();
+  ending.abort();
+});
+
+const linkOf = (caller: CallerName) =>
+  tlsLink({ client, clock, random, logger, installation, caller, replica: "r", port, signal: ending.signal });
+
+async function codeOf(connection: Duplex, path: string): Promise<number> {
+  const { code, body } = await getOver(connection, path, {});
+  await text(body);
+  return code;
+}
+
+test.each([
+  ["run-extension-api", 200, 403],
+  ["gateway", 403, 409],
+] as const)("the %s gets what is its own: logs %i, a function that is not there %i", async (caller, logs, call) => {
+  const link = linkOf(caller);
+  const ask = async (path: string) => codeOf(await link({ ...pod, endpoint: agent.endpoint }), path);
+  expect([await ask("/runs/u/logs/1"), await ask("/runs/u/call")]).toEqual([logs, call]);
+});
+
+test("who shows no key, or one that nobody has told, gets no answer", async () => {
+  for (const pair of [{}, newPair()]) {
+    const socket = connect({ host: "127.0.0.1", port, ca: agent.endpoint.caBundle, ...pair });
+    await expect(codeOf(socket, "/runs/u/logs/1")).rejects.toMatchObject({ name: "TransportError" });
+  }
+});
+
+test("a program that has taken the port of the agent is not talked to", async () => {
+  const endpoint = { ...agent.endpoint, caBundle: newPair().cert };
+  await expect(linkOf("gateway")({ ...pod, endpoint })).rejects.toThrow(/certificate/);
+  await expect(linkOf("gateway")({ ...pod, endpoint: { ...endpoint, caBundle: "" } })).rejects.toThrow(
+    "no address of an agent",
+  );
+});
+
+test("the Lease of another Pod of that name leads nowhere", async () => {
+  await publishEndpoint(client, { ...pod, uid: "before" }, agent.endpoint);
+  await expect(linkOf("run-extension-api")(pod)).rejects.toThrow("has not told its address");
+});
+
+test("the IP of the Pod is used instead of the host in its endpoint", async () => {
+  const endpoint = { ...agent.endpoint, url: "https://not-the-pod.invalid" };
+  const connection = await linkOf("run-extension-api")({ ...pod, endpoint, ip: "127.0.0.1" });
+  expect(await codeOf(connection, "/runs/u/logs/1")).toBe(200);
+});
+
+test("an agent restores its Lease after somebody deletes it, and does not rewrite an intact one", async () => {
+  const spec = { containers: [{ name: "runtime", image: "a" }] };
+  const { metadata: own } = await client.of(pods).create({ metadata: { namespace: "default", name: "p" }, spec });
+  const self = { ...pod, uid: own.uid };
+  const virtual = new VirtualClock();
+  void keepEndpointPublished({ client, clock: virtual, logger }, self, agent.endpoint, ending.signal);
+  const afterCheck = async () => {
+    await virtual.elapse(60_000);
+    return publishedEndpoint(client, self).catch(String);
+  };
+  await expect.poll(afterCheck).toEqual(agent.endpoint);
+  await client.of(leases).delete(pod);
+  await expect.poll(afterCheck).toEqual(agent.endpoint);
+
+  const labelled = await client.of(leases).patch(pod, { metadata: { annotations: { note: "kept" } } });
+  await publishEndpoint(client, self, agent.endpoint);
+  expect(await client.of(leases).get(pod)).toEqual(labelled);
+});
+
+test("a key with an expiry that no replica would write is rejected, and the next replica removes it", async () => {
+  const deps = { client, clock, installation };
+  const ref = { namespace: "default", name: "k-gateway-keys" };
+  await client.of(configMaps).patch(ref, { data: { added: "AA 2200-01-01T00:00:00Z" } });
+  expect(await callerKeys(deps)("AA")).toBeUndefined();
+  await publishKey(deps, "gateway", "new", "BB");
+  expect(Object.keys((await client.of(configMaps).get(ref)).data ?? {})).toEqual(["new"]);
+});
+
+test("a key that was not renewed opens nothing, and the next replica takes it away; one that holds is not written again", async () => {
+  const deps = { client, clock, installation };
+  await publishKey({ ...deps, clock: { ...clock, now: () => 0 } }, "gateway", "old", "AA");
+  expect(await callerKeys(deps)("AA")).toBeUndefined();
+  const told = async () => {
+    await publishKey(deps, "gateway", "new", "BB");
+    return client.of(configMaps).get({ namespace: "default", name: "k-gateway-keys" });
+  };
+  const first = await told();
+  expect([Object.keys(first.data ?? {}), await callerKeys(deps)("BB"), await told()]).toEqual([
+    ["new"],
+    "gateway",
+    first,
+  ]);
+});
+
+test("a caller whose session the agent refuses never gets the connection, and its token never reaches the agent", async () => {
+  const seen: unknown[] = [];
+  await using refusing = createServer(({ headers }, response) => {
+    seen.push(headers);
+    response.writeHead(409).end();
+  }).listen(0, "127.0.0.1");
+  await once(refusing, "listening");
+  const status = { phase: "Ready", assignedPod: "p", assignedPodUID: "p-uid", endpoint: agent.endpoint };
+  const run = { metadata: { namespace: "default", uid: "u" }, spec: { mode: { session: {} } }, status };
+  const runs = { of: () => ({ get: async () => run }) } as unknown as Client;
+  const sessions = new SessionRelay(
+    runs,
+    async () => connectPlain((refusing.address() as AddressInfo).port, "127.0.0.1"),
+    { connections: 1, share: 1 },
+  );
+  const headers = {
+    connection: "Upgrade",
+    upgrade: "websocket",
+    authorization: "Bearer mine",
+    "sec-websocket-key": `${"a".repeat(22)}==`,
+    "sec-websocket-protocol": `mine, ${sessionProtocol}`,
+  };
+  const ask = () =>
+    sessions.relay({ namespace: "default", name: "s", headers }, () => expect.unreachable()).catch(({ code }) => code);
+  expect(await Promise.all([ask(), ask()])).toEqual([409, 429]);
+  expect([seen.length, JSON.stringify(seen).includes("mine"), sessions.connections]).toEqual([1, false, 0]);
+});

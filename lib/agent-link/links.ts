@@ -1,0 +1,82 @@
+/** Adapter: the connections to agents. */
+import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
+import { connect as connectSocket, isIP, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
+import { podPorts } from "#api/pod-layout.ts";
+import { type Clock, type Logger, type Random, sleep } from "#kube/ports.ts";
+import type { Client } from "#kube/resource.ts";
+import { loopbackCertificate } from "#tls/certificate.ts";
+import { publishedEndpoint } from "./agent-lease.ts";
+import { publishKey } from "./caller-keys.ts";
+import type { AgentLink, CallerName, Installation } from "./port.ts";
+
+const connectMs = 5000;
+/** So often a replica looks whether its key is still told, and so soon again after a failure; milliseconds. */
+const lookMs = 60_000;
+const retryMs = 2000;
+
+async function opened(socket: Socket, event: "connect" | "secureConnect"): Promise<Socket> {
+  try {
+    await once(socket, event, { signal: AbortSignal.timeout(connectMs) });
+    return socket;
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  }
+}
+
+/** On a local cluster: a unix socket that only its owner may use. */
+export const socketLink =
+  (socketOf: (podUid: string) => string): AgentLink =>
+  ({ uid }) =>
+    opened(connectSocket(socketOf(uid)), "connect");
+
+export interface TlsLinkDeps {
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly installation: Installation | undefined;
+  readonly caller: CallerName;
+  /** Name of this Pod. */
+  readonly replica: string;
+  /** The only port that is ever connected to, whatever a status says; default that of agents. */
+  readonly port?: number;
+  readonly signal: AbortSignal;
+}
+
+/** On Kubernetes: makes a key for this process, and keeps it told until the signal is aborted. */
+export function tlsLink({ installation, ...deps }: TlsLinkDeps): AgentLink {
+  if (installation === undefined) return () => Promise.reject(new Error("no agent is called without --installation"));
+  const { client, clock, logger, signal, port = podPorts.services } = deps;
+  const pair = loopbackCertificate(clock.now(), deps.random, deps.caller);
+  const publish = () =>
+    publishKey(
+      { ...deps, installation },
+      deps.caller,
+      deps.replica,
+      new X509Certificate(pair.cert).fingerprint256,
+    ).then(
+      () => lookMs,
+      (error: unknown) => {
+        logger.warn("agents cannot be told the key of this replica; trying again", { error });
+        return retryMs;
+      },
+    );
+  const first = publish();
+  void (async () => {
+    await sleep(clock, await first, signal);
+    while (!signal.aborted) await sleep(clock, await publish(), signal);
+  })();
+
+  return async (pod) => {
+    await first;
+    const { url, caBundle: ca } = pod.endpoint ?? (await publishedEndpoint(client, pod));
+    const host = pod.ip ?? new URL(url).hostname.replace(/^\[|\]$/g, "");
+    if (!ca || isIP(host) === 0) throw new Error(`${url} is no address of an agent with a certificate`);
+    // That one certificate is all that is trusted, so its name says nothing more.
+    const socket = connectTls({ ...pair, host, port, ca, servername: "localhost", minVersion: "TLSv1.3" });
+    return opened(socket.setNoDelay().setKeepAlive(true, 30_000), "secureConnect");
+  };
+}

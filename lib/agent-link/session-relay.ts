@@ -1,0 +1,151 @@
+/** Adapter: carries the WebSockets of sessions to the agents of their Pods, byte by byte, and with that their back-pressure. */
+import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
+import type { Duplex } from "node:stream";
+import { runs } from "#api/resources.ts";
+import { sessionProtocol } from "#api/session-api.ts";
+import type { Client } from "#kube/resource.ts";
+import { failure, StatusError } from "#kube/transport.ts";
+import { Seats } from "#process/connection-limiter.ts";
+import { type AgentLink, servingAgent } from "./port.ts";
+
+/** Connections of one process, each with two sockets and their buffers; and of one user. */
+const defaultLimits = { connections: 1000, share: 500 };
+/** How long an agent has for its answer, milliseconds. */
+const answerMs = 10_000;
+
+export interface SessionRequest {
+  readonly namespace: string;
+  readonly name: string;
+  /** Who asks, and may; undefined where there is only one user. */
+  readonly user?: string;
+  readonly headers: IncomingHttpHeaders;
+}
+
+export class SessionRelay {
+  readonly #client: Client;
+  readonly #link: AgentLink;
+  readonly #seats: Seats;
+  readonly #open = new Set<() => void>();
+
+  constructor(client: Client, link: AgentLink, { connections, share } = defaultLimits) {
+    this.#client = client;
+    this.#link = link;
+    this.#seats = new Seats("connections to sessions", connections, share);
+  }
+
+  get connections(): number {
+    return this.#seats.taken;
+  }
+
+  /**
+   * @param takeOver hands over the connection of the caller; called only when the agent has agreed
+   * @throws StatusError 400, 404, 409, 426, 429, 503
+   */
+  async relay(asked: SessionRequest, takeOver: () => Duplex): Promise<void> {
+    const leave = this.#seats.take(asked.user);
+    const { agent, accept } = await this.#upgrade(asked).catch((error: unknown) => {
+      leave();
+      throw error;
+    });
+    const caller = takeOver();
+    const end = () => {
+      agent.destroy();
+      caller.destroy();
+      this.#open.delete(end);
+      leave();
+    };
+    this.#open.add(end);
+    if (caller.destroyed || agent.destroyed) return end();
+    // When the agent ends, what it has said last still goes out.
+    caller.on("error", end).on("close", end).on("finish", end);
+    agent.on("error", end);
+    const granted = ["HTTP/1.1 101 Switching Protocols", "Upgrade: websocket", "Connection: Upgrade"];
+    caller.write(
+      [...granted, `Sec-WebSocket-Accept: ${accept}`, `Sec-WebSocket-Protocol: ${sessionProtocol}`, "", ""].join(
+        "\r\n",
+      ),
+    );
+    agent.pipe(caller).pipe(agent);
+  }
+
+  /** Ends all connections; their clients go on over new ones. */
+  close(): void {
+    for (const end of this.#open) end();
+  }
+
+  async #upgrade({ namespace, name, headers }: SessionRequest): Promise<Upgraded> {
+    const key = webSocketKey(headers);
+    const run = await this.#client.of(runs).get({ namespace, name });
+    if (run.spec.mode?.session === undefined) {
+      throw new StatusError(failure(400, "BadRequest", `Run ${name} is no session: it has no spec.mode.session`));
+    }
+    const phase = run.status?.phase ?? "Pending";
+    const pod = phase === "Ready" || phase === "Finalizing" ? servingAgent(run) : undefined;
+    if (pod === undefined)
+      throw new StatusError(failure(409, "Conflict", `session ${name} takes no connections: it is ${phase}`));
+    try {
+      return await handshake(await this.#link(pod), `/runs/${run.metadata.uid}/session`, key);
+    } catch (error) {
+      if (error instanceof StatusError) throw error;
+      const message = `Pod ${pod.name} of session ${name} does not answer: ${error instanceof Error ? error.message : error}`;
+      throw new StatusError(failure(503, "ServiceUnavailable", message), undefined, { cause: error });
+    }
+  }
+}
+
+interface Upgraded {
+  readonly agent: Duplex;
+  readonly accept: string;
+}
+
+/** The subprotocols that a client offers. */
+export const offeredProtocols = (headers: IncomingHttpHeaders): string[] =>
+  (headers["sec-websocket-protocol"] ?? "").split(",").map((one) => one.trim());
+
+function webSocketKey(headers: IncomingHttpHeaders): string {
+  const { connection = "", upgrade = "", "sec-websocket-key": key = "" } = headers;
+  const isWebSocket =
+    /(^|,)\s*upgrade\s*(,|$)/i.test(connection) && /^websocket$/i.test(upgrade) && /^[\w+/]{22}==$/.test(key);
+  if (isWebSocket && offeredProtocols(headers).includes(sessionProtocol)) return key;
+  throw new StatusError(
+    failure(
+      426,
+      "UpgradeRequired",
+      `a session is a WebSocket with the subprotocol ${sessionProtocol}; use krt session or an SDK`,
+    ),
+  );
+}
+
+/**
+ * Nothing of the caller but the key goes to the agent before it has switched protocols: on a connection that still speaks HTTP, the
+ * caller could ask for other Runs in our name.
+ */
+function handshake(connection: Duplex, path: string, key: string): Promise<Upgraded> {
+  const headers = {
+    host: "localhost",
+    connection: "Upgrade",
+    upgrade: "websocket",
+    "sec-websocket-version": "13",
+    "sec-websocket-key": key,
+    "sec-websocket-protocol": sessionProtocol,
+  };
+  const outgoing = request({ createConnection: () => connection, path, headers });
+  const timer = setTimeout(() => outgoing.destroy(new Error(`no answer within ${answerMs} ms`)), answerMs);
+  return new Promise<Upgraded>((resolve, reject) => {
+    outgoing.on("error", reject);
+    outgoing.on("response", (answer) => {
+      reject(refusalOf(answer));
+      connection.destroy();
+    });
+    outgoing.on("upgrade", (answer, agent, head) => {
+      agent.unshift(head);
+      resolve({ agent, accept: String(answer.headers["sec-websocket-accept"]) });
+    });
+    outgoing.end();
+  }).finally(() => clearTimeout(timer));
+}
+
+function refusalOf({ statusCode }: IncomingMessage): Error {
+  if (statusCode === 409) return new StatusError(failure(409, "Conflict", "the session is not open on its Pod"));
+  return new Error(`its agent says ${statusCode}`);
+}

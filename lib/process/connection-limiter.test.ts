@@ -1,0 +1,17 @@
+import { expect, test } from "vitest";
+import { Seats } from "./connection-limiter.ts";
+
+test("one user takes a share at most, and leaves the rest to others", () => {
+  const seats = new Seats("log streams", 5, 2);
+  const first = seats.take("ann");
+  seats.take("ann");
+  expect(() => seats.take("ann")).toThrow("you have 2 log streams open already, as many as one user may; close some");
+  const others = ["bob", "cem", "dia"].map((user) => seats.take(user));
+  expect(() => seats.take("eve")).toThrow("5 log streams are open already; try again in a moment");
+  first();
+  first();
+  expect(seats.taken).toBe(4);
+  seats.take("ann");
+  for (const leave of others) leave();
+  expect(seats.taken).toBe(2);
+});

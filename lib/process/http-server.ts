@@ -1,0 +1,169 @@
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
+import { clip } from "#api/text.ts";
+import type { Logger } from "#kube/ports.ts";
+import { contextOf, serving } from "#process/server-lifecycle.ts";
+import { BodyRoom, type BodyShare } from "./byte-budget.ts";
+import { evictUnprotected, keepAliveMs, patience } from "./server-limits.ts";
+
+export interface HttpRequest {
+  /** Without the query. */
+  readonly path: string;
+  /** UTF-8; empty for GET. */
+  readonly body: string;
+  /** Aborted when the client is gone. */
+  readonly signal: AbortSignal;
+}
+
+export interface HttpAnswer {
+  readonly status: number;
+  /** Default `text/plain; charset=utf-8`. */
+  readonly type?: string;
+  /** When to ask again, in seconds. */
+  readonly retryAfter?: number;
+  readonly body: string;
+}
+
+/** `GET /path` or `POST /path` to what answers it. */
+export type Routes = Readonly<Record<string, (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>>>;
+
+export interface KeyPair {
+  /** PEM. */
+  readonly cert: string;
+  readonly key: string;
+  /**
+   * PEM of the authority of the callers' certificates. With one, nobody without such a certificate is answered; whether callers need
+   * one is settled when serving begins.
+   */
+  readonly clientCa?: string;
+}
+
+export interface ServeOptions {
+  readonly routes: Routes;
+  readonly logger: Logger;
+  /** 0 takes a free one. */
+  readonly port: number;
+  /** Default: all addresses of the Pod. */
+  readonly host?: string;
+  /** Serves HTTPS. */
+  readonly tls?: KeyPair;
+  /** Largest body of a request in bytes; default 0, no body. */
+  readonly maxBodyBytes?: number;
+  /** Room for the bodies of all requests under way in bytes; default twice the largest. Who finds none gets a 503. */
+  readonly bodyRoomBytes?: number;
+  /** Connections at a time; default 200. Those without a complete request in progress are closed to make room. */
+  readonly connections?: number;
+}
+
+export interface HttpServer {
+  readonly port: number;
+  /** New connections are made with this pair; those that are open keep theirs. */
+  useKeyPair(pair: KeyPair): void;
+  /** Takes no new connections, lets answers under way be completed, and resolves when all are closed. */
+  close(): Promise<void>;
+}
+
+/** A request that is not read to its end. */
+class RefusedBody extends Error {
+  readonly answer: HttpAnswer;
+
+  constructor(answer: HttpAnswer) {
+    super(answer.body);
+    this.answer = answer;
+  }
+}
+
+/** After so long without a byte taken by the caller its answer is given up, in milliseconds. */
+const slowestReaderMs = 30_000;
+
+/** A small HTTP server for probes, metrics and admission reviews: exact paths, whole bodies. */
+export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
+  const { routes, logger, tls, maxBodyBytes = 0 } = options;
+  const room = new BodyRoom(options.bodyRoomBytes ?? 2 * maxBodyBytes);
+  let closing = false;
+  const listener = (request: IncomingMessage, response: ServerResponse) => {
+    answerTo(request, response).then(
+      (answer) => send(response, answer, closing),
+      (error: unknown) => {
+        if (error instanceof RefusedBody) return send(response, error.answer, true);
+        if (response.destroyed) return;
+        logger.error("a request could not be answered", { path: clip(request.url ?? "", 200), error });
+        send(response, { status: 500, body: "internal error; the log of the component has it\n" }, closing);
+      },
+    );
+  };
+  const settings = { ...patience, keepAliveTimeout: keepAliveMs };
+  const secure =
+    tls === undefined ? undefined : createTlsServer({ ...settings, ...contextOf(tls), ...demandOf(tls) }, listener);
+  secure?.on("tlsClientError", (error) => {
+    if (tls?.clientCa !== undefined)
+      logger.info("a caller was turned away in the TLS handshake", { error: error.message });
+  });
+  const server: Server | TlsServer = secure ?? createServer(settings, listener);
+  const protect = evictUnprotected(server);
+
+  async function answerTo(request: IncomingMessage, response: ServerResponse): Promise<HttpAnswer> {
+    const path = (request.url ?? "/").split("?")[0] ?? "/";
+    const route = routes[`${request.method} ${path}`];
+    if (route === undefined) {
+      request.resume();
+      return { status: 404, body: `not found; there are ${Object.keys(routes).join(", ")}\n` };
+    }
+    const gone = new AbortController();
+    response.on("close", () => gone.abort("closed")); // without a reason it would build an exception each time
+    const share = room.open();
+    response.on("close", share.free);
+    const body = await readBody(request, maxBodyBytes, share);
+    protect(response);
+    return route({ path, body, signal: gone.signal });
+  }
+
+  const served = await serving(server, {
+    connections: options.connections ?? 200,
+    logger,
+    listen: () => once(server.listen(options.port, options.host), "listening"),
+    close: () =>
+      new Promise((resolve) => {
+        closing = true;
+        server.close(() => resolve());
+      }),
+  });
+  server.on("error", (error) => logger.error("the HTTP server failed", { error }));
+  return served;
+}
+
+const demandOf = ({ clientCa }: KeyPair) =>
+  clientCa === undefined ? {} : { requestCert: true, rejectUnauthorized: true };
+
+const tooLarge = (maxBytes: number) =>
+  new RefusedBody({ status: 413, body: `the request is larger than ${maxBytes} bytes\n` });
+
+const noRoom = () =>
+  new RefusedBody({ status: 503, body: "too many large requests at a time; try again in a moment\n", retryAfter: 1 });
+
+async function readBody(request: IncomingMessage, maxBytes: number, share: BodyShare): Promise<string> {
+  if (Number(request.headers["content-length"] ?? 0) > maxBytes) throw tooLarge(maxBytes);
+  const chunks: Buffer[] = [];
+  let size = 0;
+  // Without an end of the connection: a refusal has to be sent on it.
+  for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > maxBytes) throw tooLarge(maxBytes);
+    if (!share.grow(chunk.length)) throw noRoom();
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString("utf8");
+}
+
+/** @param last whether the connection is to end with this answer */
+function send(response: ServerResponse, { status, type, body, retryAfter }: HttpAnswer, last: boolean): void {
+  if (response.headersSent || response.destroyed) return;
+  response.setTimeout(slowestReaderMs);
+  response.setHeader("content-type", type ?? "text/plain; charset=utf-8");
+  response.setHeader("content-length", Buffer.byteLength(body));
+  if (retryAfter !== undefined) response.setHeader("retry-after", retryAfter);
+  if (last) response.setHeader("connection", "close");
+  response.writeHead(status);
+  response.end(body);
+}

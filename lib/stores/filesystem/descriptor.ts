@@ -1,0 +1,19 @@
+import { podPaths, podVolumes } from "#api/pod-layout.ts";
+import type { StorePlace } from "#stores/descriptor.ts";
+
+/** A directory on a volume that Pods share. */
+export const filesystemPlace: StorePlace = {
+  container: "claim",
+  containerOf: ({ filesystem }) => filesystem?.volumeClaimName,
+  describe: ({ filesystem }) => `claim ${filesystem?.volumeClaimName}`,
+  holds: (store, { filesystem }) => store.filesystem?.volumeClaimName === filesystem?.volumeClaimName,
+  access({ filesystem }) {
+    if (filesystem === undefined) return undefined;
+    const { volumeClaimName } = filesystem;
+    return {
+      args: [`--artifact-root=${podPaths.artifactStore}`, `--artifact-claim=${volumeClaimName}`],
+      volumes: [{ name: podVolumes.artifactStore, persistentVolumeClaim: { claimName: volumeClaimName } }],
+      mounts: [{ name: podVolumes.artifactStore, mountPath: podPaths.artifactStore }],
+    };
+  },
+};

@@ -1,0 +1,176 @@
+import type { Readable } from "node:stream";
+import {
+  AbortMultipartUploadCommand,
+  DeleteObjectCommand,
+  DeleteObjectsCommand,
+  GetObjectCommand,
+  HeadObjectCommand,
+  ListMultipartUploadsCommand,
+  paginateListObjectsV2,
+  type S3Client,
+} from "@aws-sdk/client-s3";
+import { collecting } from "#process/garbage-collection.ts";
+import type { Measured } from "#stores/measure.ts";
+import { type ClientOptions, createS3Client } from "./client.ts";
+import { type BucketSpec, prefixOf } from "./descriptor.ts";
+import { isMissing, storeError } from "./failures.ts";
+import { isUnsupported, Optional } from "./optional.ts";
+import { upload } from "./upload.ts";
+
+export interface BucketObject {
+  readonly path: string;
+  readonly sizeBytes: number;
+  /** Milliseconds since the epoch, by the clock of the server. */
+  readonly modifiedAt: number;
+  readonly etag: string | undefined;
+}
+
+/** An upload in parts that was neither completed nor aborted. */
+export interface OpenUpload {
+  readonly path: string;
+  /** Milliseconds since the epoch. */
+  readonly begunAt: number;
+  abort(): Promise<unknown>;
+}
+
+/** Keys that one DeleteObjects takes. */
+const batchSize = 1000;
+
+/** The objects below the prefix of a bucket, by their paths there. Every failure is a StoreUnavailableError. */
+export class Bucket {
+  /** Empty, or with a slash at its end. */
+  readonly prefix: string;
+  readonly name: string;
+  readonly #client: S3Client;
+  readonly #spec: BucketSpec;
+  readonly #checksums = new Optional();
+  readonly #partChecksums = new Optional();
+  readonly #batches = new Optional();
+
+  constructor(options: ClientOptions) {
+    this.#spec = options.spec;
+    this.#client = createS3Client(options);
+    this.name = options.spec.bucket;
+    this.prefix = prefixOf(options.spec).replace(/.$/s, "$&/");
+  }
+
+  put(path: string, source: Measured, signal?: AbortSignal): Promise<void> {
+    const deps = {
+      client: this.#client,
+      spec: this.#spec,
+      checksums: this.#checksums,
+      partChecksums: this.#partChecksums,
+    };
+    return upload(deps, this.prefix + path, source, signal);
+  }
+
+  async head(path: string): Promise<Pick<BucketObject, "sizeBytes" | "etag"> | undefined> {
+    const found = await this.#orNothing(this.#client.send(new HeadObjectCommand(this.#at(path))));
+    return found && { sizeBytes: found.ContentLength ?? 0, etag: found.ETag };
+  }
+
+  /**
+   * The bytes from `start` up to but without `end`, which may lie beyond the object; undefined when it is not there.
+   * @param options `etag`: of this version only; `signal`: lets go of the connection
+   */
+  async get(
+    path: string,
+    start: number,
+    end: number,
+    { etag, signal }: { readonly etag?: string | undefined; readonly signal?: AbortSignal } = {},
+  ): Promise<AsyncIterable<Uint8Array> | undefined> {
+    const command = new GetObjectCommand({ ...this.#at(path), Range: `bytes=${start}-${end - 1}`, IfMatch: etag });
+    const found = await this.#orNothing(this.#client.send(command, signal && { abortSignal: signal }));
+    return found && this.#bounded(found.Body as Readable, end - start);
+  }
+
+  async *#bounded(body: AsyncIterable<Uint8Array>, maxBytes: number): AsyncGenerator<Uint8Array> {
+    let left = maxBytes;
+    try {
+      for await (const chunk of collecting(body)) {
+        left -= chunk.length;
+        if (left < 0) throw new RangeError("more bytes came than were asked for");
+        yield chunk;
+      }
+    } catch (error) {
+      throw storeError(error, this.#spec);
+    }
+  }
+
+  /** Everything below a directory, however much. */
+  async *list(directory: string): AsyncGenerator<BucketObject> {
+    try {
+      for await (const { Contents = [] } of paginateListObjectsV2({ client: this.#client }, this.#below(directory))) {
+        for (const { Key = "", Size = 0, LastModified, ETag } of Contents) {
+          yield {
+            path: Key.slice(this.prefix.length),
+            sizeBytes: Size,
+            modifiedAt: LastModified?.getTime() ?? 0,
+            etag: ETag,
+          };
+        }
+      }
+    } catch (error) {
+      throw storeError(error, this.#spec);
+    }
+  }
+
+  /** Those below a directory; none where the server does not tell of them. */
+  async *openUploads(directory: string): AsyncGenerator<OpenUpload> {
+    try {
+      for (let from = {}, isLast = false; !isLast; ) {
+        const page = await this.#client.send(new ListMultipartUploadsCommand({ ...this.#below(directory), ...from }));
+        for (const { Key = "", UploadId, Initiated } of page.Uploads ?? []) {
+          const path = Key.slice(this.prefix.length);
+          const abort = () =>
+            this.#orNothing(this.#client.send(new AbortMultipartUploadCommand({ ...this.#at(path), UploadId })));
+          // Without a time it may be at work: it goes with its Run.
+          yield { path, begunAt: Initiated?.getTime() ?? Number.POSITIVE_INFINITY, abort };
+        }
+        from = { KeyMarker: page.NextKeyMarker, UploadIdMarker: page.NextUploadIdMarker };
+        isLast = !page.IsTruncated;
+      }
+    } catch (error) {
+      if (!isUnsupported(error)) throw storeError(error, this.#spec);
+    }
+  }
+
+  /** What is not there is not an error. */
+  async delete(paths: readonly string[]): Promise<void> {
+    for (let at = 0; at < paths.length; at += batchSize) {
+      const batch = paths.slice(at, at + batchSize);
+      await this.#batches
+        .use(
+          () => this.#deleteAtOnce(batch),
+          () => this.#deleteEach(batch),
+        )
+        .catch((error: unknown) => Promise.reject(storeError(error, this.#spec)));
+    }
+  }
+
+  async #deleteAtOnce(paths: readonly string[]): Promise<void> {
+    const objects = paths.map((path) => ({ Key: this.prefix + path }));
+    const command = new DeleteObjectsCommand({ Bucket: this.name, Delete: { Objects: objects, Quiet: true } });
+    // The answer is a 200 also when some of them stay.
+    const failed = (await this.#client.send(command)).Errors?.find((one) => one.Code !== "NoSuchKey");
+    if (failed !== undefined) throw storeError({ name: failed.Code }, this.#spec);
+  }
+
+  async #deleteEach(paths: readonly string[]): Promise<void> {
+    for (const path of paths) await this.#orNothing(this.#client.send(new DeleteObjectCommand(this.#at(path))));
+  }
+
+  #at(path: string) {
+    return { Bucket: this.name, Key: this.prefix + path };
+  }
+
+  #below(directory: string) {
+    return { Bucket: this.name, Prefix: `${this.prefix}${directory}/` };
+  }
+
+  #orNothing<T>(answer: Promise<T>): Promise<T | undefined> {
+    return answer.catch((error: unknown) =>
+      isMissing(error) ? undefined : Promise.reject(storeError(error, this.#spec)),
+    );
+  }
+}

@@ -1,0 +1,44 @@
+import { stableJson } from "#api/json.ts";
+import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
+import { annotations } from "#api/labels.ts";
+import { podPaths, podVolumes } from "#api/pod-layout.ts";
+import type { StorePlace } from "#stores/descriptor.ts";
+
+export type BucketSpec = NonNullable<ArtifactStoreSpec["s3"]>;
+
+/** The prefix without slashes at its ends; empty for none. */
+export const prefixOf = (s3: BucketSpec | undefined): string => (s3?.prefix ?? "").replace(/^\/+|\/+$/g, "");
+
+/** A bucket. */
+export const s3Place: StorePlace = {
+  container: "bucket",
+  containerOf: ({ s3 }) => s3?.bucket,
+  describe({ s3 }) {
+    const prefix = prefixOf(s3);
+    const endpoint = s3?.endpoint === undefined ? "" : ` at ${s3.endpoint.replace(/\/+$/, "")}`;
+    // Without an endpoint a bucket name is unique in the world, so the region tells nothing more.
+    return `bucket ${s3?.bucket}${prefix === "" ? "" : ` below ${prefix}`}${endpoint}`;
+  },
+  holds: (store, { s3 }) =>
+    s3?.bucket === store.s3?.bucket && s3?.key.replace(/\/?runs\/[^/]+\/artifacts\/[^/]+$/, "") === prefixOf(store.s3),
+  access({ s3 }) {
+    if (s3 === undefined) return undefined;
+    const bucket = `--artifact-bucket=${stableJson(s3)}`;
+    const secretName = s3.credentialsSecretName;
+    if (secretName === undefined) {
+      return {
+        args: [bucket],
+        volumes: [],
+        mounts: [],
+        annotations: (others) => ({ [annotations.skipContainers]: others.join(",") }),
+      };
+    }
+    const name = podVolumes.storeCredentials;
+    return {
+      args: [bucket, `--artifact-credentials=${podPaths.artifactStore}`],
+      // Optional: without it Pods start, and only the Runs that need the store say what is missing.
+      volumes: [{ name, secret: { secretName, optional: true, defaultMode: 0o440 } }],
+      mounts: [{ name, mountPath: podPaths.artifactStore, readOnly: true }],
+    };
+  },
+};

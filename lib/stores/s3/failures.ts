@@ -1,0 +1,113 @@
+import { StoreRefusedError, StoreUnavailableError } from "#stores/port.ts";
+import type { BucketSpec } from "./descriptor.ts";
+
+interface Failure {
+  /** Error codes of S3 and its imitators, of the SDK and of Node. */
+  readonly codes: RegExp;
+  /** Waiting does not help. */
+  readonly isFinal: boolean;
+  /** What follows "bucket NAME", given where the credentials are from. */
+  readonly says: (credentials: string) => string;
+}
+
+const field = "spec.artifactStore.s3";
+
+const failures: readonly Failure[] = [
+  {
+    codes: /^(NoSuchBucket|InvalidBucketName)$/,
+    isFinal: true,
+    says: () => `does not exist; create it, or correct ${field}.bucket of the Runtime`,
+  },
+  {
+    codes: /^(InvalidAccessKeyId|SignatureDoesNotMatch|InvalidToken|Unauthorized)$/,
+    isFinal: true,
+    says: (from) => `does not know the credentials; correct ${from}`,
+  },
+  {
+    codes: /^KMS\.AccessDenied/,
+    isFinal: true,
+    says: (from) =>
+      `is encrypted with a KMS key that denies access; allow ${from} kms:GenerateDataKey and kms:Decrypt on the key`,
+  },
+  {
+    codes: /^KMS\.(Disabled|NotFound|(KMS)?InvalidState|InvalidKeyUsage)/,
+    isFinal: true,
+    says: () =>
+      "is encrypted with a KMS key that is disabled, deleted or unsuitable; enable the key, or correct the bucket's default encryption",
+  },
+  {
+    codes: /^KMS\./,
+    isFinal: false,
+    says: () =>
+      "cannot use its KMS key at the moment; check the key and the request quota of KMS, or enable an S3 Bucket Key",
+  },
+  {
+    codes: /^(AccessDenied|AllAccessDisabled|403)$/,
+    isFinal: true,
+    says: (from) => `denies access; allow ${from} to list the bucket and to get, put and delete its objects`,
+  },
+  {
+    codes: /^(AuthorizationHeaderMalformed|PermanentRedirect|IllegalLocationConstraintException|InvalidRegion(Name)?)$/,
+    isFinal: true,
+    says: () => `is in another region; correct ${field}.region of the Runtime`,
+  },
+  {
+    codes: /QuotaExceeded$|StorageFull$|^507$/,
+    isFinal: true,
+    says: () => "is full; raise its quota, or delete old Runs",
+  },
+  {
+    codes: /CERT|UNABLE_TO_VERIFY/,
+    isFinal: true,
+    says: () =>
+      `shows a certificate that is not trusted; check ${field}.endpoint of the Runtime, and give its authority in caBundle`,
+  },
+  {
+    codes: /^(ExpiredToken|TokenRefreshRequired)$/,
+    isFinal: false,
+    says: (from) => `says that the token has expired; renew ${from}`,
+  },
+  { codes: /^RequestTimeTooSkewed$/, isFinal: false, says: () => "has another time than the node; set both clocks" },
+  {
+    codes: /^(BadDigest|XAmzContent(SHA256|Checksum)Mismatch)$/,
+    isFinal: false,
+    says: () => "got other bytes than were sent; check the network and its proxies",
+  },
+  {
+    codes: /^(SlowDown|429)$/,
+    isFinal: false,
+    says: () => "asks for fewer requests; lower uploadConcurrency, or try again later",
+  },
+];
+
+/** HTTP code of the answer that an error of the SDK stands for. */
+export const httpCodeOf = (error: unknown): number | undefined =>
+  (error as { $metadata?: { httpStatusCode?: number } } | undefined)?.$metadata?.httpStatusCode;
+
+/** S3 reports a missing KMS permission as a plain AccessDenied. Only the message names the KMS action. */
+function errorCodeOf(error: unknown): string | undefined {
+  const { name, code = name, message = "" } = error as { name?: string; code?: string; message?: string };
+  return code === "AccessDenied" && /\bkms:[A-Z]/.test(message) ? "KMS.AccessDenied" : code;
+}
+
+/** The object is not there, while its bucket is. */
+export const isMissing = (error: unknown): boolean =>
+  error instanceof Error && httpCodeOf(error) === 404 && !/^(NoSuchBucket$|KMS\.)/.test(error.name);
+
+/**
+ * What a Run is told of an error of the SDK: one sentence with what to do. Of the server's own words only the code is repeated,
+ * since its messages may quote the credentials.
+ */
+export function storeError(error: unknown, { bucket, credentialsSecretName }: BucketSpec): StoreUnavailableError {
+  if (error instanceof StoreUnavailableError) return error;
+  const codes = [errorCodeOf(error), httpCodeOf(error)].flatMap((one) =>
+    one === undefined ? [] : [String(one).slice(0, 64)],
+  );
+  const [known] = codes.flatMap((one) => failures.filter((failure) => failure.codes.test(one)));
+  const from = credentialsSecretName === undefined ? "the identity of the Pod" : `Secret ${credentialsSecretName}`;
+  const says =
+    known?.says(from) ?? `does not answer as it should; check the server, and ${field}.endpoint of the Runtime`;
+  return new (known?.isFinal ? StoreRefusedError : StoreUnavailableError)(
+    `bucket ${bucket} ${says} (${codes.join(", ")})`,
+  );
+}

@@ -1,0 +1,255 @@
+import { createHash, randomBytes } from "node:crypto";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { readAll } from "#files/bytes.ts";
+import { systemClock, systemRandom } from "#kube/system.ts";
+import { encodeOwner } from "#stores/owner.ts";
+import { mayHeal, type Store, StoreUnavailableError } from "#stores/port.ts";
+import { storeContract } from "#stores/testing/contract.ts";
+import { stream } from "#stores/testing/streams.ts";
+import { refusal } from "#test/support/s3/objects.ts";
+import { type S3Fault, ScriptedS3 } from "#test/support/s3/scripted-server.ts";
+import { bucketSubject } from "#test/support/s3/subject.ts";
+import { bucket, keys, secretOf } from "#test/support/s3/versitygw.ts";
+import { loopbackCertificate } from "#tls/certificate.ts";
+import type { ClientOptions } from "./client.ts";
+import { createS3Store } from "./store.ts";
+
+let s3: ScriptedS3;
+beforeEach(async () => {
+  s3 = await ScriptedS3.start();
+});
+afterEach(async () => {
+  await s3[Symbol.asyncDispose]();
+});
+
+storeContract("S3", async () => bucketSubject(s3.endpoint));
+
+const owner = { clusterUid: "c1", namespace: "default" };
+const key = "runs/u1/artifacts/a";
+const ref = { driver: "S3" as const, location: { s3: { bucket, key } } };
+const twoParts = randomBytes(5 * 1024 * 1024 + 1000);
+const open = (change: Partial<ClientOptions> = {}) =>
+  createS3Store({
+    spec: { bucket, endpoint: s3.endpoint, credentialsSecretName: "s3" },
+    owner,
+    clock: systemClock,
+    secret: secretOf(),
+    ...change,
+  });
+const put = (store: Store, content: string | Buffer = "small", signal?: AbortSignal) =>
+  store.put({ runUid: "u1", name: "a" }, stream(content, 1 << 20), { maxBytes: 1e9, ...(signal && { signal }) });
+const failureOf = (work: Promise<unknown>) =>
+  work.then(
+    () => new Error("it went well"),
+    (error: Error) => error,
+  );
+
+describe("faults", () => {
+  test.each<[string, S3Fault]>([
+    ["503 SlowDown", refusal(503, "SlowDown")],
+    ["500", refusal(500, "InternalError")],
+    ["a reset", "reset"],
+  ])("a part is sent again after %s", async (_, fault) => {
+    s3.fail("UploadPart", fault, 1);
+    await put(open(), twoParts);
+    expect(s3.objects.get(key)?.equals(twoParts)).toBe(true);
+    expect([s3.count("UploadPart"), s3.uploads.size]).toEqual([3, 0]);
+  });
+
+  test.each<[string, S3Fault, boolean, RegExp]>([
+    ["no bucket", refusal(404, "NoSuchBucket"), false, /^bucket artifacts does not exist; create it/],
+    ["no right", refusal(403, "AccessDenied"), false, /denies access; allow Secret s3 to list/],
+    ["a wrong key", refusal(403, "SignatureDoesNotMatch", keys.AWS_ACCESS_KEY_ID), false, /correct Secret s3/],
+    [
+      "a missing KMS permission",
+      refusal(403, "AccessDenied", "not authorized to perform: kms:Decrypt"),
+      false,
+      /allow Secret s3 kms:GenerateDataKey and kms:Decrypt/,
+    ],
+    ["a disabled KMS key", refusal(400, "KMS.DisabledException"), false, /KMS key that is disabled.*enable the key/],
+    ["KMS throttling", refusal(400, "KMS.ThrottlingException"), true, /request quota of KMS/],
+    ["a full quota", refusal(403, "QuotaExceeded"), false, /is full; raise its quota/],
+    ["an expired token", refusal(400, "ExpiredToken"), true, /has expired; renew Secret s3/],
+    ["a wrong digest", "damage", true, /got other bytes than were sent/],
+    ["resets", "reset", true, /does not answer as it should/],
+  ])("%s is told with what to do, and leaves no upload open", async (_, fault, heals, message) => {
+    s3.fail("UploadPart", fault);
+    const error = await failureOf(put(open(), twoParts));
+    expect(error).toBeInstanceOf(StoreUnavailableError);
+    expect(error.message).toMatch(message);
+    expect(error.message).not.toContain(keys.AWS_ACCESS_KEY_ID);
+    expect([mayHeal(error), s3.objects.has(key), s3.uploads.size]).toEqual([heals, false, 0]);
+  });
+
+  test("a bucket that is missing is not taken for an artifact that is", async () => {
+    s3.script = () => refusal(404, "NoSuchBucket");
+    await expect(open().stat(ref)).rejects.toThrow("does not exist");
+  });
+
+  test("a completion that fails inside a 200 has stored nothing", async () => {
+    s3.fail("CompleteMultipartUpload", refusal(200, "InternalError"));
+    expect(mayHeal(await failureOf(put(open(), twoParts)))).toBe(true);
+    expect(s3.uploads.size).toBe(0);
+  });
+
+  test.each(["stall", "half"] as const)("an answer that stops is given up, to be tried again: %s", async (fault) => {
+    await put(open());
+    s3.script = (request) => (request.operation === "GetObject" && request.key === key ? fault : undefined);
+    const read = open({ stallMs: 100 })
+      .open(ref)
+      .then((artifact) => readAll(artifact.read()));
+    expect(mayHeal(await failureOf(read))).toBe(true);
+  });
+
+  test("a wrong clock is set by the time of the server", async () => {
+    const date = "Wed, 01 Jan 2020 12:00:00 GMT";
+    s3.script = ({ headers }) => ({
+      ...(String(headers["x-amz-date"]).startsWith("20200101")
+        ? refusal(404, "NoSuchKey")
+        : refusal(403, "RequestTimeTooSkewed")),
+      headers: { date },
+    });
+    expect(await open().stat(ref)).toBeUndefined();
+  });
+
+  test("an abort while a part hangs leaves no upload open", async () => {
+    s3.fail("UploadPart", "stall");
+    const abort = new AbortController();
+    const failure = failureOf(put(open(), twoParts, abort.signal));
+    await expect.poll(() => s3.count("UploadPart")).toBeGreaterThan(0);
+    abort.abort(new Error("cancelled"));
+    expect([(await failure).message, s3.uploads.size]).toEqual(["cancelled", 0]);
+  });
+
+  test("an artifact that is replaced while it is open is not read as a mixture", async () => {
+    await put(open(), "first");
+    const artifact = await open().open(ref);
+    await put(open(), "other");
+    await expect(readAll(artifact.read(2))).rejects.toThrow(StoreUnavailableError);
+  });
+});
+
+describe("providers", () => {
+  test("the digest is sent as a checksum, until a server has refused that", async () => {
+    const store = open();
+    await put(store);
+    const sent = () => s3.requests.flatMap(({ headers }) => headers["x-amz-checksum-sha256"] ?? []);
+    expect(sent()).toContain(createHash("sha256").update("small").digest("base64"));
+    s3.requests.length = 0;
+    s3.script = ({ headers }) =>
+      /checksum|if-none-match|trailer/.test(Object.keys(headers).join()) ? refusal(501, "NotImplemented") : undefined;
+    for (const content of ["one", "two", twoParts]) await put(store, content);
+    await store.delete("u1");
+    expect([sent().length, s3.objects.size, s3.count("DeleteObject")]).toEqual([1, 0, 0]);
+  });
+
+  test.each([
+    ["confirms", { "x-amz-checksum-algorithm": "CRC32" }, "x-amz-checksum-crc32"],
+    ["ignores", {}, "content-md5"],
+  ])("a server that %s CRC32 gets parts with the checksum that it knows", async (_, headers, checksum) => {
+    const body = "<InitiateMultipartUploadResult><UploadId>asked</UploadId></InitiateMultipartUploadResult>";
+    s3.script = ({ key, headers: asked }) => {
+      if (asked["x-amz-checksum-algorithm"] === undefined) return undefined;
+      s3.uploads.set("asked", { key, parts: [] });
+      return { code: 200, headers, body };
+    };
+    await put(open(), twoParts);
+    const parts = s3.requests.filter(({ operation }) => operation === "UploadPart");
+    expect(parts.flatMap((part) => Object.keys(part.headers)).filter((name) => /md5|crc/.test(name))).toEqual([
+      checksum,
+      checksum,
+    ]);
+    expect(s3.uploads.size).toBe(0);
+  });
+
+  test("a KMS error is not mistaken for a server that does not support checksums", async () => {
+    const store = open();
+    s3.fail("PutObject", refusal(400, "KMS.KeyUnavailableException"), 1);
+    await expect(put(store)).rejects.toThrow("KMS key");
+    await put(store);
+    expect(s3.requests.findLast(({ operation }) => operation === "PutObject")?.headers).toHaveProperty(
+      "x-amz-checksum-sha256",
+    );
+  });
+
+  test("a server without batches and lists of uploads has its objects deleted one by one", async () => {
+    await put(open());
+    s3.script = ({ operation }) =>
+      /DeleteObjects|ListMultipart/.test(operation) ? refusal(501, "NotImplemented") : undefined;
+    await open().delete("u1");
+    expect([s3.objects.size, s3.count("DeleteObjects")]).toEqual([0, 1]);
+  });
+});
+
+describe("sweeping", () => {
+  test("more than 1,000 objects are listed with one look at a marker, and deleted in batches", async () => {
+    for (let n = 0; n < 1100; n++) {
+      s3.objects.set(`runs/u${n}/owner.json`, Buffer.from(encodeOwner(owner)));
+      s3.objects.set(`runs/u1/artifacts/${n}`, Buffer.from("x"));
+    }
+    expect(await Array.fromAsync(open().list())).toHaveLength(1100);
+    expect(s3.count("GetObject")).toBe(1);
+    await open().delete("u1");
+    expect([s3.objects.size, s3.count("DeleteObjects")]).toEqual([1099, 3]);
+  });
+
+  test("an object that a batch leaves keeps the marker, so that the next sweep finds it", async () => {
+    await put(open());
+    s3.fail(
+      "DeleteObjects",
+      { code: 200, body: "<DeleteResult><Error><Code>AccessDenied</Code></Error></DeleteResult>" },
+      1,
+    );
+    await expect(open().delete("u1")).rejects.toThrow("denies access");
+    expect(await Array.fromAsync(open().list())).toHaveLength(1);
+  });
+
+  test("abandoned uploads go when they are old, or with their Run; those of others stay", async () => {
+    await put(open());
+    s3.objects.set("runs/u2/owner.json", Buffer.from(encodeOwner({ ...owner, namespace: "other" })));
+    s3.uploads.set("ours", { key, parts: [] }).set("theirs", { key: "runs/u2/artifacts/a", parts: [] });
+    await open().abandonUploads?.(0);
+    expect(s3.uploads.size).toBe(2);
+    await open().abandonUploads?.(Number.MAX_SAFE_INTEGER);
+    expect([...s3.uploads.keys()]).toEqual(["theirs"]);
+    s3.uploads.set("ours", { key, parts: [] });
+    await open().delete("u1");
+    expect([...s3.uploads.keys()]).toEqual(["theirs"]);
+  });
+});
+
+describe("credentials", () => {
+  const signer = () => /Credential=([^/]+)/.exec(s3.requests.at(-1)?.headers.authorization ?? "")?.[1];
+
+  test("a Secret is used as it is now, also as Windows saves its values", async () => {
+    const values: Record<string, string> = {};
+    const store = open({ secret: secretOf(values) });
+    await expect(put(store)).rejects.toThrow("Secret s3 is missing or has no AWS_ACCESS_KEY_ID");
+    Object.assign(values, keys);
+    await put(store);
+    expect(signer()).toBe("tester");
+    Object.assign(values, { AWS_ACCESS_KEY_ID: "\uFEFFnext\r\n", AWS_SESSION_TOKEN: "token\n" });
+    await store.stat(ref);
+    expect([signer(), s3.requests.at(-1)?.headers["x-amz-security-token"]]).toEqual(["next", "token"]);
+  });
+
+  test("a reference opens with the credentials of who reads it, and only below their own prefix", async () => {
+    await put(open());
+    expect(await open({ secret: secretOf({ ...keys, AWS_ACCESS_KEY_ID: "consumer" }) }).stat(ref)).toEqual({
+      sizeBytes: 5,
+    });
+    expect(signer()).toBe("consumer");
+    await expect(open({ spec: { bucket, endpoint: s3.endpoint, prefix: "other" } }).open(ref)).rejects.toThrow(
+      "the same artifactStore",
+    );
+  });
+
+  test("a server with an authority of its own is trusted by caBundle only", async () => {
+    const pair = loopbackCertificate(Date.now(), systemRandom);
+    await using own = await ScriptedS3.start(pair);
+    const spec = { bucket, endpoint: own.endpoint };
+    await expect(put(open({ spec }))).rejects.toThrow("give its authority in caBundle");
+    await put(open({ spec: { ...spec, caBundle: pair.cert } }));
+    expect(own.objects.has(key)).toBe(true);
+  });
+});

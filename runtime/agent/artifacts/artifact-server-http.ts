@@ -1,0 +1,76 @@
+import { createServer, type ServerResponse } from "node:http";
+import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import type { Clock, Logger } from "#kube/ports.ts";
+import { limitConnections } from "#process/server-limits.ts";
+import { listen } from "../listen.ts";
+import type { AgentAddress } from "../services/agent-address.ts";
+import type { ArtifactHttpRequest, ArtifactHttpResponse } from "./artifact-server.ts";
+
+/** Every program of the Pod may open one. */
+const maxConnections = 256;
+
+export interface ArtifactListener {
+  /** Resolves with the port (0 for a socket) when it is open. */
+  readonly listening: Promise<number>;
+  close(): Promise<void>;
+}
+
+/**
+ * Serves artifacts on 127.0.0.1 or a unix socket that only its owner may use. A port that is taken (a program of a Run may
+ * have it) is tried until it is free: nothing else that the agent does depends on it.
+ */
+export function listenForArtifacts(
+  address: AgentAddress,
+  answer: (request: ArtifactHttpRequest) => Promise<ArtifactHttpResponse>,
+  deps: { readonly clock: Clock; readonly logger: Logger },
+): ArtifactListener {
+  const { clock, logger } = deps;
+  const ending = new AbortController();
+  const server = createServer((incoming, outgoing) => {
+    const gone = new AbortController();
+    outgoing.on("close", () => gone.abort());
+    const { range, "if-match": ifMatch } = incoming.headers;
+    const request = {
+      method: incoming.method ?? "GET",
+      url: incoming.url ?? "/",
+      headers: { range, "if-match": ifMatch },
+      signal: gone.signal,
+    };
+    incoming.resume(); // a body says nothing here
+    answer(request)
+      .then((response) => send(response, outgoing))
+      .catch((error: unknown) => {
+        // The reader left, or the store failed in the middle: a broken connection says that it was not all.
+        logger.info("an artifact was not sent to its end", { error });
+        outgoing.destroy();
+      });
+  });
+
+  limitConnections(server, maxConnections, logger);
+
+  const opened = listen(server, address, { clock, logger, what: "artifacts", ending: ending.signal });
+  opened.catch(() => {}); // only when it is closed before it was open
+  return {
+    listening: opened,
+    async close() {
+      ending.abort();
+      await opened.catch(() => {});
+      if (!server.listening) return;
+      await new Promise<void>((resolve) => {
+        server.close(() => resolve());
+        server.closeAllConnections();
+      });
+    },
+  };
+}
+
+async function send({ code, headers, body, close }: ArtifactHttpResponse, outgoing: ServerResponse): Promise<void> {
+  try {
+    outgoing.writeHead(code, headers);
+    if (typeof body === "string") outgoing.end(body);
+    else await pipeline(Readable.from(body, { objectMode: false }), outgoing);
+  } finally {
+    await close();
+  }
+}

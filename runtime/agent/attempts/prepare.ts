@@ -1,0 +1,146 @@
+import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+import type { Run } from "#api/kinds/run.ts";
+import { withoutDotPrefix } from "#api/paths.ts";
+import type { RunFailureReason } from "#api/reasons.ts";
+import { persistentWorkspaces } from "#api/resources.ts";
+import { type RunLayout, runLayout, type WorkspaceLayout } from "#files/layout.ts";
+import { prepareRun } from "#files/runs.ts";
+import { prepareWorkspace, WorkspaceLostError } from "#files/workspaces.ts";
+import { orNothing } from "#kube/or-nothing.ts";
+import type { AttemptEvent } from "#machines/attempt.ts";
+import { sharesIn } from "#runtime/agent/sharing/background.ts";
+import { SharedFileError, type SharedVariables, sharedVariables } from "#runtime/agent/sharing/variables.ts";
+import { type ProgramEnvironment, programEnvironment } from "#runtime/references/environment.ts";
+import { Lookup } from "#runtime/references/lookup.ts";
+import { MissingReferenceError } from "#runtime/references/port.ts";
+import { gitCredentials } from "#runtime/source/credentials.ts";
+import { SourceFailedError } from "#runtime/source/port.ts";
+import { fetchGitSource, writeInlineSource } from "#runtime/source/prepare.ts";
+import type { AgentDeps, Means } from "../deps.ts";
+import { patiently } from "../retry.ts";
+import type { Workspaces } from "../storage/workspaces.ts";
+import { isTransientApiError } from "./run-status-writer.ts";
+
+/** The paths of the current attempt of a Run. */
+export function layoutOf(deps: AgentDeps, run: Run, attempt: number): RunLayout {
+  const workspace = run.spec.workspace?.name;
+  const runUid = run.metadata.uid;
+  return runLayout(deps.files.root, { runUid, attempt, ...(workspace === undefined ? {} : { workspace }) });
+}
+
+/** Where the source of a function lies: in its working directory, but a clone never mixes with the files of a workspace. */
+export const sourceDirectory = ({ source }: Run["spec"], layout: RunLayout): string =>
+  source?.repoURL !== undefined && layout.workspace !== undefined ? layout.source : layout.workingDirectory;
+
+/** The answer of the preparation, and what the program is started with. */
+export interface Prepared {
+  readonly event: AttemptEvent;
+  /** Absolute path of the script; none when the arguments are the command. */
+  readonly script?: string;
+  readonly variables?: ProgramEnvironment;
+  /** Of a Run that shares, in their place. */
+  readonly shared?: SharedVariables;
+}
+
+/** Reads what the Run refers to, makes the directories of the attempt, and puts its source in place. */
+export async function prepare(
+  { deps, pools, workspaces }: Means & { readonly workspaces: Workspaces },
+  run: Run,
+  layout: RunLayout,
+  signal: AbortSignal,
+): Promise<Prepared> {
+  const lookup = new Lookup(deps.references, deps.self.runtime, run.spec.workspace?.name);
+  let variables: ProgramEnvironment | undefined;
+  try {
+    variables = await programEnvironment(run.spec, lookup);
+    if (layout.workspace !== undefined) await prepareShared(deps, workspaces, run, layout.workspace, signal);
+    await prepareRun(deps.files, layout);
+    // The bodies of calls to shell functions lie there.
+    if (run.spec.mode?.function !== undefined) await deps.files.makeDirectory(layout.inputs);
+    signal.throwIfAborted();
+    const script = await placeSource({ deps, pools }, lookup, run, layout, signal);
+    const shared =
+      sharesIn(run) === undefined ? undefined : await sharedVariables(deps.files, run, layout, variables.env);
+    return {
+      event: { type: "PREPARED" },
+      variables,
+      ...(shared && { shared }),
+      ...(script === undefined ? {} : { script }),
+    };
+  } catch (error) {
+    signal.throwIfAborted();
+    const message = error instanceof Error ? error.message : String(error);
+    const failed = (reason: RunFailureReason, text = message): Prepared => ({
+      event: { type: "FAILED", reason, message: text },
+      // Whoever tells of the failure must know what to leave out.
+      ...(variables && { variables }),
+    });
+    if (error instanceof MissingReferenceError) return failed("SecretNotAvailable");
+    if (error instanceof WorkspaceLostError) return failed("WorkspaceLost");
+    if (error instanceof SharedFileError) return failed("StartFailed");
+    if (error instanceof SourceFailedError) return failed("SourceFailed");
+    return failed("StartFailed", `the directories of the Run cannot be made: ${message}`);
+  }
+}
+
+async function prepareShared(
+  deps: AgentDeps,
+  workspaces: Workspaces,
+  run: Run,
+  layout: WorkspaceLayout,
+  signal: AbortSignal,
+): Promise<void> {
+  const name = run.spec.workspace?.name ?? "";
+  const workspace = await patiently(() => findWorkspace(deps, workspaces, name), {
+    clock: deps.clock,
+    random: deps.random,
+    signal,
+    isTransient: isTransientApiError,
+  });
+  const uid = workspace?.metadata.uid;
+  if (workspace === undefined || uid === undefined) throw new WorkspaceLostError(`workspace ${name} was deleted`);
+  if (workspace.status?.boundPodUID !== deps.self.podUid || workspace.status.phase === "Lost") {
+    throw new WorkspaceLostError(`workspace ${name} is not bound to this Pod; its files are gone`);
+  }
+  await workspaces.prepare(workspace, (used) => prepareWorkspace(deps.files, layout, { uid, used }));
+}
+
+async function findWorkspace(
+  { client, self }: AgentDeps,
+  workspaces: Workspaces,
+  name: string,
+): Promise<PersistentWorkspace | undefined> {
+  const { namespace } = self;
+  return workspaces.get(name) ?? orNothing(client.of(persistentWorkspaces).get({ name, namespace }));
+}
+
+async function placeSource(
+  { deps: { files, git }, pools }: Means,
+  lookup: Lookup,
+  run: Run,
+  layout: RunLayout,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { source, mode } = run.spec;
+  if (source?.inline !== undefined) {
+    // The source of a function lies where its handler finds other modules and files.
+    const path =
+      source.inlinePath === undefined
+        ? undefined
+        : `${sourceDirectory(run.spec, layout)}/${withoutDotPrefix(source.inlinePath)}`;
+    return writeInlineSource(files, layout, source.inline, path);
+  }
+  if (source?.repoURL === undefined) return undefined;
+  const secret = source.credentialsSecretName;
+  const request = {
+    url: source.repoURL,
+    ...(secret === undefined
+      ? {}
+      : { credentials: gitCredentials(source.repoURL, secret, await lookup.data("Secret", secret)) }),
+    ...(source.commitSHA === undefined ? {} : { ref: source.commitSHA }),
+    ...(mode?.function !== undefined && { entrypoint: false as const }),
+    ...(mode?.task?.entrypoint !== undefined && { entrypoint: mode.task.entrypoint }),
+  };
+  const { script } = await pools.clone.run(() => fetchGitSource(files, git, layout, request, signal), signal);
+  return script;
+}

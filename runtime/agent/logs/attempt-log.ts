@@ -1,0 +1,92 @@
+import type { Run } from "#api/kinds/run.ts";
+import type { RunLayout } from "#files/layout.ts";
+import { sharesIn } from "#runtime/agent/sharing/background.ts";
+import { sharedMasks } from "#runtime/agent/sharing/masks.ts";
+import type { ExecutionId } from "#runtime/executor-client.ts";
+import { secretPatterns } from "#runtime/logs/masker.ts";
+import { RunLog, type RunLogOptions } from "#runtime/logs/run-log.ts";
+import { type TextMask, textMask } from "#runtime/logs/text-mask.ts";
+import { secretsNow } from "#runtime/references/environment.ts";
+import { Lookup } from "#runtime/references/lookup.ts";
+import type { AgentDeps } from "../deps.ts";
+
+/** The log of one attempt, and the values that neither it nor any other text may show. */
+export class AttemptLog {
+  readonly #deps: AgentDeps;
+  #secrets: readonly string[] | undefined;
+  #log: RunLog | undefined;
+  /** Values that the log of a workflow step masks in addition to the step's own Secrets. */
+  #sharedSecrets: readonly Buffer[] = [];
+  /** Built on first use, because most attempts never report an error. */
+  #mask: TextMask | undefined;
+
+  /** Masks a message before it leaves the agent. It hides every value that the log hides at that time. */
+  readonly mask: TextMask = (text) => {
+    this.#mask ??= textMask([...this.secrets, ...this.#sharedSecrets.map(String)]);
+    return this.#mask(text);
+  };
+
+  constructor(deps: AgentDeps) {
+    this.#deps = deps;
+  }
+
+  /** Values of Secrets that the program has. */
+  get secrets(): readonly string[] {
+    return this.#secrets ?? [];
+  }
+
+  keepSecret(secrets: readonly string[]): void {
+    this.#secrets = secrets;
+    this.#mask = undefined;
+  }
+
+  #keepShared(secrets: readonly Buffer[]): void {
+    this.#sharedSecrets = secrets;
+    this.#mask = undefined;
+  }
+
+  async #sharedMasks(run: Run): Promise<Partial<RunLogOptions>> {
+    const workspace = sharesIn(run);
+    if (workspace === undefined) return {};
+    const shared = await sharedMasks(this.#deps, { workspace, ...run.spec.mode?.task?.shared }, this.secrets);
+    this.#keepShared(shared.secrets);
+    return {
+      secrets: shared.secrets,
+      onMasks: async (values) => {
+        const patterns = await shared.onMasks?.(values);
+        if (patterns !== undefined) this.#keepShared(patterns);
+        return patterns;
+      },
+    };
+  }
+
+  open(id: ExecutionId, masks: Partial<RunLogOptions> = {}): RunLog {
+    const { sink, clock, logLimits: limits } = this.#deps;
+    this.#log ??= new RunLog({ ...id, sink, clock, limits, secrets: secretPatterns(this.secrets), ...masks });
+    return this.#log;
+  }
+
+  /** The log of a program that runs. An agent that has not started it takes the values as they are now. */
+  async openFor(run: Run, id: ExecutionId): Promise<RunLog> {
+    const { references, self } = this.#deps;
+    const recalled = this.#secrets ? undefined : await secretsNow(run.spec, new Lookup(references, self.runtime));
+    if (recalled !== undefined) this.keepSecret(recalled.secrets);
+    const log = this.open(id, await this.#sharedMasks(run));
+    if (recalled !== undefined) await log.system("the agent restarted; earlier records are in the log before");
+    if (recalled?.isComplete === false) {
+      await log.system("a Secret of this Run is gone: if the program prints its value, it is not masked");
+    }
+    return log;
+  }
+
+  /** Ends the log of a program; of one that shares, with its summary. */
+  async end(run: Run, { summary }: RunLayout): Promise<void> {
+    const { files } = this.#deps;
+    await this.#log?.end(
+      sharesIn(run) ? await files.readFile(summary, maxSummaryBytes).catch(() => undefined) : undefined,
+    );
+  }
+}
+
+/** Of a longer one the beginning is shown. */
+const maxSummaryBytes = 64 * 1024;

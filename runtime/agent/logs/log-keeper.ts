@@ -1,0 +1,110 @@
+import { createGzip } from "node:zlib";
+import type { Printable } from "#api/log-lines.ts";
+import type { Clock, Logger, Random } from "#kube/ports.ts";
+import type { LogSpool, OpenedLog } from "#runtime/logs/spool.ts";
+import { type LogStore, type LogTarget, mayHeal } from "#stores/port.ts";
+import { through } from "#stores/streams.ts";
+import { patiently } from "../retry.ts";
+import { Semaphore } from "../semaphore.ts";
+
+export interface KeeperDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly spool: LogSpool;
+  readonly store: LogStore;
+  /** Room in the store for the logs of the namespace, compressed. */
+  readonly budgetBytes: number;
+}
+
+/** Uploads at a time; apart from those of artifacts, for which Runs wait. */
+const uploads = 4;
+/** A log waits so long for its store, milliseconds. That bounds the spool when the store is down or slower than the Runs. */
+const patienceMs = 600_000;
+
+/** Brings the logs of attempts into the store after their end was written, so no Run waits for it, and reads them back. */
+export class LogKeeper {
+  readonly #deps: KeeperDeps;
+  readonly #uploads = new Semaphore(uploads);
+  readonly #underWay = new Set<Promise<void>>();
+  #isSpoolFailing = false;
+
+  constructor(deps: KeeperDeps) {
+    this.#deps = deps;
+  }
+
+  /** Takes what the agent prints: masked records of one attempt, and their lines. */
+  readonly copy = ([first]: readonly Printable[], lines: readonly Uint8Array[]): void => {
+    if (first === undefined) return;
+    const { spool, logger } = this.#deps;
+    const target = { runUid: first.run, attempt: first.attempt };
+    if ("last" in first && !spool.has(target)) return; // it has printed nothing, and costs nothing
+    try {
+      spool.append(target, Buffer.concat(lines));
+      this.#isSpoolFailing = false;
+    } catch (error) {
+      // Readers see the gap by the numbers of the records.
+      if (!this.#isSpoolFailing) logger.warn("records cannot be kept for the store", { ...target, error });
+      this.#isSpoolFailing = true;
+    }
+  };
+
+  /** The attempt is over: its log is stored in the background. */
+  keep(target: LogTarget, signal: AbortSignal): void {
+    if (!this.#deps.spool.has(target)) return;
+    const work = this.#store(target, signal)
+      .catch((error: unknown) =>
+        this.#deps.logger.warn("a log cannot be kept; it goes with this Pod", { ...target, error }),
+      )
+      .finally(() => this.#underWay.delete(work));
+    this.#underWay.add(work);
+  }
+
+  /** Stores what the agent before this one has left. */
+  keepLeft(isAtWork: (target: LogTarget) => boolean, signal: AbortSignal): void {
+    for (const target of this.#deps.spool.targets) if (!isAtWork(target)) this.keep(target, signal);
+  }
+
+  /** Resolves when those that were begun are stored or given up. */
+  async settled(): Promise<void> {
+    await Promise.all(this.#underWay);
+  }
+
+  /** The log of an attempt, compressed with gzip. @throws as {@link LogStore.open} does */
+  async open(target: LogTarget): Promise<OpenedLog> {
+    const { spool, store } = this.#deps;
+    if (!spool.has(target)) return store.open(target);
+    const { read, close } = spool.open(target);
+    return { read: () => through(read(), createGzip({ level: 1 })), close };
+  }
+
+  /** Removes the logs of the oldest Runs until the rest is within the budget. */
+  async sweep(signal: AbortSignal): Promise<void> {
+    const { store, budgetBytes } = this.#deps;
+    const newestFirst = (await Array.fromAsync(store.list())).sort((a, b) => b.modifiedAt - a.modifiedAt);
+    let room = budgetBytes;
+    for (const { runUid, sizeBytes } of newestFirst) {
+      signal.throwIfAborted();
+      room -= sizeBytes;
+      if (room < 0) await store.delete(runUid);
+    }
+  }
+
+  async #store(target: LogTarget, life: AbortSignal): Promise<void> {
+    const { clock, random, spool, store, budgetBytes } = this.#deps;
+    const late = new AbortController();
+    const cancel = clock.after(patienceMs, () => late.abort(new Error("the store did not take it in ten minutes")));
+    const signal = AbortSignal.any([life, late.signal]);
+    const put = async () => {
+      const log = await this.open(target);
+      await store.put(target, log.read(), { maxBytes: budgetBytes, signal }).finally(() => log.close());
+    };
+    try {
+      const patience = { clock, random, signal, isTransient: mayHeal, baseMs: 200, maxMs: 10_000 };
+      await this.#uploads.run(() => patiently(put, patience), signal);
+    } finally {
+      cancel();
+      if (!life.aborted) await spool.remove(target);
+    }
+  }
+}

@@ -1,0 +1,26 @@
+import { keepEndpointPublished } from "#agent-link/agent-lease.ts";
+import { callerKeys } from "#agent-link/caller-keys.ts";
+import type { RunEndpoint } from "#api/kinds/run.ts";
+import type { AgentDeps } from "../deps.ts";
+import type { AgentFlags } from "../flags.ts";
+import { podKey } from "./pod-key.ts";
+import { type ServicePortDeps, serveServices } from "./service-port.ts";
+
+/** Opens the port of sessions, functions and kept logs; undefined where the flags name nobody who could call it. */
+export function openServices(
+  { serviceAddress: address, installation, podIp: host, self }: AgentFlags,
+  deps: ServicePortDeps & Pick<AgentDeps, "client" | "random">,
+): Promise<RunEndpoint> | undefined {
+  if (address === undefined) return undefined;
+  if ("socket" in address) return serveServices(address, deps).then(({ endpoint }) => endpoint);
+  if (installation === undefined || host === undefined) return undefined;
+  const { client, clock, random, logger } = deps;
+  return podKey(clock, random).then(async (pair) => {
+    const identify = callerKeys({ client, clock, installation });
+    const { endpoint } = await serveServices({ ...address, host, pair, identify }, deps);
+    if (deps.keeper === undefined) return endpoint;
+    const pod = { namespace: self.namespace, name: self.pod, uid: self.podUid };
+    void keepEndpointPublished({ client, clock, logger }, pod, endpoint);
+    return endpoint;
+  });
+}

@@ -1,0 +1,18 @@
+/** Adapter: the key by which callers know the agent of this Pod. */
+import { readFile, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Clock, Random } from "#kube/ports.ts";
+import { type Certificate, loopbackCertificate } from "#tls/certificate.ts";
+
+/** Kept in the agent's private directory, which outlives a restart of its container: what its Runs tell of it stays true. */
+export async function podKey(clock: Clock, random: Random): Promise<Certificate> {
+  const file = join(tmpdir(), "kruntimes-agent-key.json");
+  try {
+    return JSON.parse(await readFile(file, "utf8")) as Certificate;
+  } catch {
+    const made = loopbackCertificate(clock.now(), random, "agent");
+    await writeFile(file, JSON.stringify(made), { mode: 0o600 }).catch(() => {}); // then the next agent tells a new one
+    return made;
+  }
+}

@@ -1,0 +1,149 @@
+/** Adapter: the port on which sessions, functions and kept logs are reached, whichever Run they belong to. */
+
+import { createServer, type IncomingMessage, type Server, ServerResponse } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import { isIPv6 } from "node:net";
+import type { TLSSocket } from "node:tls";
+import { WebSocketServer } from "ws";
+import type { IdentifyCaller } from "#agent-link/caller-keys.ts";
+import { type CallerName, callerNames } from "#agent-link/port.ts";
+import type { RunEndpoint } from "#api/kinds/run.ts";
+import type { ApiStatus } from "#api/meta.ts";
+import { maxSessionMessageBytes, sessionProtocol } from "#api/session-api.ts";
+import type { Clock, Logger } from "#kube/ports.ts";
+import { failure } from "#kube/transport.ts";
+import { messageSocket } from "#kube/web-socket.ts";
+import type { KeyPair } from "#process/http-server.ts";
+import { evictUnprotected, keepAliveMs, limitConnections, patience } from "#process/server-limits.ts";
+import { answerCall } from "../functions/call-route.ts";
+import { functionOf } from "../functions/create.ts";
+import { listen } from "../listen.ts";
+import { answerKeptLog } from "../logs/kept-log-route.ts";
+import type { LogKeeper } from "../logs/log-keeper.ts";
+import type { Service } from "./service.ts";
+
+/** Path of a Run's service on the port. */
+const form = /^\/runs\/([A-Za-z0-9-]+)\/session$/;
+/** Dead connections are found within two of these. */
+const pingMs = 15_000;
+
+export interface ServicePort {
+  readonly endpoint: RunEndpoint;
+  close(): void;
+}
+
+/** Every program of the Pod may open one. */
+const defaultMaxConnections = 1024;
+
+export interface ServicePortDeps {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** The service of a Run, by its UID. */
+  readonly find: (runUid: string) => Service | undefined;
+  readonly keeper?: Pick<LogKeeper, "open"> | undefined;
+  readonly maxConnections?: number;
+}
+
+/** A unix socket that only its owner may use, or a port of the Pod for those who show a key of the platform. */
+export type ServiceAddress =
+  | { readonly socket: string }
+  | { readonly host: string; readonly port: number; readonly pair: KeyPair; readonly identify: IdentifyCaller };
+
+/** The server, and whether a request comes from one of some callers. Strangers lose their connection. */
+function guardedServer(
+  address: ServiceAddress,
+  logger: Logger,
+): { server: Server; isFrom(request: IncomingMessage, ...allowed: CallerName[]): Promise<boolean> } {
+  if ("socket" in address) return { server: createServer({ keepAliveTimeout: keepAliveMs }), isFrom: async () => true };
+  // No authority has signed the certificates of callers: TLS proves that they have the key, `identify` whose it is.
+  const tls = { ...address.pair, minVersion: "TLSv1.3", requestCert: true, rejectUnauthorized: false } as const;
+  const server = createTlsServer({ ...tls, ...patience, keepAliveTimeout: keepAliveMs, noDelay: true });
+  const callers = new WeakMap<object, Promise<CallerName | undefined>>();
+  const callerOf = async (socket: TLSSocket) => {
+    try {
+      const fingerprint = socket.getPeerX509Certificate()?.fingerprint256;
+      const caller = fingerprint === undefined ? undefined : await address.identify(fingerprint);
+      if (caller !== undefined) return caller;
+    } catch (error) {
+      logger.warn("the key of a caller cannot be looked up", { error });
+    }
+    socket.destroy();
+    return undefined;
+  };
+  server.prependListener("secureConnection", (socket) => callers.set(socket, callerOf(socket)));
+  async function isFrom({ socket }: IncomingMessage, ...allowed: readonly CallerName[]) {
+    const caller = await callers.get(socket);
+    return caller !== undefined && allowed.includes(caller);
+  }
+  return { server, isFrom };
+}
+
+/** Serves sessions to both callers, functions to the gateway and kept logs to the run-extension-api. */
+export async function serveServices(address: ServiceAddress, deps: ServicePortDeps): Promise<ServicePort> {
+  const { find, keeper, maxConnections = defaultMaxConnections } = deps;
+  const { server, isFrom } = guardedServer(address, deps.logger);
+  const protect = "socket" in address ? () => {} : evictUnprotected(server);
+  server.on("request", async (request, response) => {
+    if (await isFrom(request, ...callerNames)) protect(response);
+    if ((await isFrom(request, "gateway")) && answerCall(request, response, (uid) => functionOf(find(uid)))) return;
+    if (keeper && (await isFrom(request, "run-extension-api")) && answerKeptLog(request, response, keeper)) return;
+    response.writeHead(403, { "content-type": "application/json" });
+    response.end(JSON.stringify(failure(403, "Forbidden", "the agent serves nothing of that kind to this caller")));
+  });
+  const sockets = new WebSocketServer({
+    noServer: true,
+    perMessageDeflate: false,
+    maxPayload: maxSessionMessageBytes + 64 * 1024,
+    handleProtocols: (offered) => (offered.has(sessionProtocol) ? sessionProtocol : false),
+  });
+  server.on("upgrade", async (request, connection, head) => {
+    connection.on("error", () => connection.destroy());
+    if (!(await isFrom(request, ...callerNames))) return;
+    // This response never ends, so the upgraded connection stays protected.
+    protect(new ServerResponse(request));
+    const [, uid = ""] = form.exec(request.url ?? "") ?? [];
+    const service = find(uid);
+    const refusal =
+      service === undefined ? failure(409, "Conflict", "the session is not open on this Pod") : service.refusal();
+    if (service === undefined || refusal !== undefined) {
+      connection.end(answer(refusal ?? failure(409, "Conflict", "the session is not open")));
+      return;
+    }
+    sockets.handleUpgrade(request, connection, head, (client) => {
+      let isAlive = true;
+      client.on("pong", () => {
+        isAlive = true;
+      });
+      const timer = setInterval(() => {
+        if (!isAlive) client.terminate();
+        isAlive = false;
+        client.ping();
+      }, pingMs);
+      client.on("close", () => clearInterval(timer));
+      void service.connect(messageSocket(client, "a client of a session"));
+    });
+  });
+  limitConnections(server, maxConnections, deps.logger);
+  const ending = new AbortController();
+  const port = await listen(server, address, { ...deps, what: "sessions", ending: ending.signal });
+  return {
+    endpoint:
+      "socket" in address
+        ? { protocol: "HTTP", url: `unix:${address.socket}` }
+        : {
+            protocol: "HTTPS",
+            url: `https://${isIPv6(address.host) ? `[${address.host}]` : address.host}:${port}`,
+            caBundle: address.pair.cert,
+          },
+    close() {
+      for (const client of sockets.clients) client.terminate();
+      server.close().closeAllConnections();
+    },
+  };
+}
+
+function answer(status: ApiStatus): string {
+  const body = JSON.stringify(status);
+  const head = [`HTTP/1.1 ${status.code} ${status.reason}`, "content-type: application/json", "connection: close"];
+  return `${[...head, `content-length: ${Buffer.byteLength(body)}`].join("\r\n")}\r\n\r\n${body}`;
+}

@@ -1,0 +1,71 @@
+import { parseDuration } from "#api/duration.ts";
+import type { Run, RunEndpoint } from "#api/kinds/run.ts";
+import { modeOf } from "#api/runs.ts";
+import type { RunLayout } from "#files/layout.ts";
+import type { RunEvent } from "#machines/run.ts";
+import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import type { RunLog } from "#runtime/logs/run-log.ts";
+import type { TextMask } from "#runtime/logs/text-mask.ts";
+import type { AgentDeps } from "../deps.ts";
+import { createFunction } from "../functions/create.ts";
+import { Session } from "../sessions/session.ts";
+import type { Service } from "./service.ts";
+import { ServiceHost } from "./service-host.ts";
+
+/** How long a command of a session may take, in milliseconds, where neither session nor command say. */
+const defaultOperationMs = 300_000;
+const defaultQueueSize = 32;
+
+/** Whether the Run serves requests instead of running a program to its end. */
+export const isService = (run: Run): boolean => modeOf(run.spec) !== "task";
+
+/**
+ * What serves the requests of a Run.
+ *
+ * @param base what its processes are started with
+ * @param place its files, its log, and the mask for its error messages
+ * @param write writes a move of the Run; false when the Run is not ours any more
+ */
+export function createService(
+  deps: AgentDeps,
+  run: Run,
+  base: ExecuteRequest,
+  place: { readonly layout: RunLayout; readonly log: () => RunLog; readonly mask: TextMask },
+  write: (event: (now: number) => RunEvent, isDone: (live: Run) => boolean) => Promise<boolean>,
+): ServiceHost {
+  const { clock, logger, executor, files, serviceEndpoint } = deps;
+  const { session, function: called } = run.spec.mode ?? {};
+  const operationMs = parseDuration(session?.operationTimeout);
+  const settings = {
+    parallelism: session?.parallelism ?? 1,
+    queueSize: session?.queueSize ?? defaultQueueSize,
+    timeoutMs: operationMs ?? defaultOperationMs,
+    terminalTimeoutMs: operationMs,
+  };
+  const seconds = (value: number | undefined) => (value === undefined ? undefined : value * 1000);
+  const leaseMs = seconds(session?.leaseTimeoutSeconds);
+  const idleMs = seconds(session?.idleTimeoutSeconds ?? called?.idleTimeoutSeconds);
+  const make = (changed: () => void): Service =>
+    called === undefined
+      ? new Session({ clock, logger, executor, files, base, changed, mask: place.mask, ...settings })
+      : createFunction(deps, run, called, { base, ...place, changed });
+  return new ServiceHost(make, {
+    clock,
+    limits: { ...(leaseMs !== undefined && { leaseMs }), ...(idleMs !== undefined && { idleMs }) },
+    async announce() {
+      if (serviceEndpoint === undefined)
+        throw new Error("the agent of this Pod has no port for sessions and functions");
+      const endpoint = await serviceEndpoint;
+      const isThere = ({ status }: Run) =>
+        status?.phase === "Finalizing" || (status?.phase === "Ready" && sameEndpoint(status.endpoint, endpoint));
+      return isThere(run) || write((now) => ({ type: "SERVE", endpoint, now }), isThere);
+    },
+    finalize: (message) => {
+      const isThere = (live: Run) => live.status?.phase === "Finalizing";
+      return isThere(run) ? Promise.resolve(true) : write((now) => ({ type: "FINALIZE", message, now }), isThere);
+    },
+  });
+}
+
+const sameEndpoint = (one: RunEndpoint | undefined, other: RunEndpoint) =>
+  one?.url === other.url && one.caBundle === other.caBundle;

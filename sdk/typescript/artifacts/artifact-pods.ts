@@ -1,0 +1,85 @@
+import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import { annotations, labels } from "#api/labels.ts";
+import { podContainers } from "#api/pod-layout.ts";
+import { runtimes } from "#api/resources.ts";
+import { timestamp } from "#api/time.ts";
+import { conditionOf, type Pod, pods } from "#kube/builtin.ts";
+import { listAll } from "#kube/client.ts";
+import type { Clock } from "#kube/ports.ts";
+import type { Client } from "#kube/resource.ts";
+import { isForbidden } from "#kube/transport.ts";
+import { places } from "#stores/descriptors.ts";
+
+/** Where an artifact can be read, or why nowhere. */
+export type Readers = { readonly pods: readonly string[] } | { readonly problem: string };
+
+/** A reader is asked for so long, and has so long to start; milliseconds. A download that outlasts it asks again and goes on. */
+const readerMs = 600_000;
+const readerStartMs = 120_000;
+
+/**
+ * The Pods whose agents have the store of a reference: those of the Runtime that made it, and of every other one of the namespace with
+ * the same store. Where there is none, a Runtime is asked for a Pod that only reads.
+ */
+export async function readersOf(
+  { client, clock }: { readonly client: Client; readonly clock: Clock },
+  namespace: string,
+  ref: ArtifactRef,
+  signal?: AbortSignal,
+): Promise<Readers> {
+  const all = await listAll(client.of(runtimes), { namespace, signal });
+  const able = all.items.filter((runtime) => hasStoreOf(runtime, ref)).map(({ metadata }) => metadata.name);
+  const [name] = able;
+  if (name === undefined) {
+    return {
+      problem: `no Runtime of namespace ${namespace} has the store of the artifact (${storeOf(ref)}); create one, with replicas: 0 if you like`,
+    };
+  }
+  const selection = { namespace, labelSelector: `${labels.runtime} in (${able.join(",")}),!${labels.isolation}` };
+  const living = agentsAmong((await listAll(client.of(pods), { ...selection, signal })).items);
+  if (living.length > 0) return { pods: living.map(({ metadata }) => metadata.name) };
+
+  const none = `no Pod of Runtime ${able.join(" or ")} is ready`;
+  const late = new AbortController();
+  const cancel = clock.after(readerStartMs, () => late.abort());
+  try {
+    const wish = { [annotations.readUntil]: timestamp(clock.now() + readerMs) };
+    await client.of(runtimes).patch({ namespace, name }, { metadata: { annotations: wish } });
+    const until = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]);
+    for await (const event of await client.of(pods).watch({ ...selection, signal: until })) {
+      if (event.type !== "ADDED" && event.type !== "MODIFIED") continue;
+      if (agentsAmong([event.object]).length > 0) return { pods: [event.object.metadata.name] };
+    }
+  } catch (error) {
+    if (isForbidden(error))
+      return { problem: `${none}, and asking for one that reads takes patch on runtimes and watch on pods` };
+    if (!late.signal.aborted) throw error;
+  } finally {
+    cancel();
+  }
+  signal?.throwIfAborted();
+  return {
+    problem: `${none}, and none that reads has started; see kubectl describe pods -n ${namespace} -l ${labels.runtime}=${name}`,
+  };
+}
+
+/** Those whose agent runs, whatever the rest of the Pod does; ready ones first. */
+export function agentsAmong(all: readonly Pod[]): Pod[] {
+  const isReady = ({ status }: Pod) => conditionOf(status?.conditions, "Ready")?.status === "True";
+  const hasAgent = ({ status }: Pod) =>
+    [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(
+      ({ name, state }) => name === podContainers.agent && state?.running !== undefined,
+    );
+  const staying = all.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  return [...staying.filter(isReady), ...staying.filter((pod) => !isReady(pod) && hasAgent(pod))];
+}
+
+function hasStoreOf({ spec: { artifactStore } }: Runtime, { driver, location }: ArtifactRef): boolean {
+  return artifactStore?.driver === driver && places[driver].holds(artifactStore, location);
+}
+
+function storeOf({ driver, location }: ArtifactRef): string {
+  const where = places[driver].containerOf(location);
+  return where === undefined ? driver : `${driver} ${where}`;
+}

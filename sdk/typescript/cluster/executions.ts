@@ -1,0 +1,111 @@
+/** Waiting for several Runs and WorkflowRuns at once, with everything in the cluster that explains how they stand. */
+import type { Run } from "#api/kinds/run.ts";
+import type { Runtime } from "#api/kinds/runtime.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { KubeObject } from "#api/meta.ts";
+import { runs, runtimes, workflowRuns } from "#api/resources.ts";
+import { isTerminal } from "#api/runs.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { createInformer, type Informer } from "#kube/informer.ts";
+import type { Logger } from "#kube/ports.ts";
+import type { Place } from "#sdk/context.ts";
+import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
+
+/** What was asked for, in that order. */
+export interface Executions {
+  readonly workflowRuns: readonly WorkflowRun[];
+  /** Runs that belong to no workflow. */
+  readonly runs: readonly Run[];
+}
+
+/** Whether nothing is left to wait for. */
+export function isOver({ workflowRuns, runs }: Executions): boolean {
+  return (
+    workflowRuns.every(({ status }) => hasEnded(status?.phase)) && runs.every(({ status }) => isTerminal(status?.phase))
+  );
+}
+
+/** Three watches over all namespaces: for a cluster that has little else to do. */
+export class ExecutionsWatch {
+  readonly #awaited: Executions;
+  readonly #runs: Informer<Run>;
+  readonly #workflowRuns: Informer<WorkflowRun>;
+  readonly #runtimes: Informer<Runtime>;
+  readonly #ending = new AbortController();
+  /** The latest version of everything awaited, by UID; an object that is deleted keeps its last one. */
+  readonly #latest: Map<string, KubeObject>;
+  readonly #deleted = new Set<string>();
+  readonly #seenRuns = new Map<string, Run>();
+
+  constructor(awaited: Executions, deps: Omit<Place, "namespace"> & { readonly logger: Logger }) {
+    this.#awaited = awaited;
+    this.#latest = new Map([...awaited.workflowRuns, ...awaited.runs].map((object) => [object.metadata.uid, object]));
+    this.#runs = createInformer(deps.client, runs, deps);
+    this.#workflowRuns = createInformer(deps.client, workflowRuns, deps);
+    this.#runtimes = createInformer(deps.client, runtimes, deps);
+  }
+
+  /** Tells of each change from now on. Resolves when everything there is has been seen. */
+  async start(onChange: () => void): Promise<void> {
+    const note = (old: KubeObject | undefined, next: KubeObject | undefined) => {
+      const uid = (next ?? old)?.metadata.uid ?? "";
+      if (next === undefined) this.#deleted.add(uid);
+      else if (this.#latest.has(uid)) this.#latest.set(uid, next);
+      onChange();
+    };
+    this.#runs.onChange((old, next) => {
+      if (next !== undefined) this.#seenRuns.set(next.metadata.uid, next);
+      note(old, next);
+    });
+    this.#workflowRuns.onChange(note);
+    this.#runtimes.onChange(() => onChange());
+    for (const informer of this.#informers) informer.start(this.#ending.signal);
+    await Promise.all(this.#informers.map((informer) => informer.whenSynced()));
+  }
+
+  async stop(): Promise<void> {
+    this.#ending.abort();
+    await Promise.all(this.#informers.map((informer) => informer.stopped()));
+  }
+
+  /** What is awaited, as it is now. */
+  awaited(): Executions {
+    return this.#select(() => true);
+  }
+
+  /** Whether all of it has ended, or was deleted: that will not change any more, however it stands. */
+  get isOver(): boolean {
+    return isOver(this.#select((uid) => !this.#deleted.has(uid)));
+  }
+
+  /** The WorkflowRuns that jobs are: only they have a controller. */
+  used(): UsedRuns {
+    const all = [...this.#workflowRuns.values()];
+    const used = all.filter(({ metadata }) => metadata.ownerReferences?.some(({ controller }) => controller === true));
+    return new Map(used.map((run) => [run.metadata.name, run]));
+  }
+
+  /** The Runs that are there now, children of WorkflowRuns too. */
+  runs(): Iterable<Run> {
+    return this.#runs.values();
+  }
+
+  /** Also those that are deleted by now, by UID. */
+  get seenRuns(): ReadonlyMap<string, Run> {
+    return this.#seenRuns;
+  }
+
+  runtimes(): Iterable<Runtime> {
+    return this.#runtimes.values();
+  }
+
+  get #informers() {
+    return [this.#runs, this.#workflowRuns, this.#runtimes];
+  }
+
+  #select(isWanted: (uid: string) => boolean): Executions {
+    const now = <T extends KubeObject>(objects: readonly T[]) =>
+      objects.flatMap(({ metadata: { uid } }) => (isWanted(uid) ? [this.#latest.get(uid) as T] : []));
+    return { workflowRuns: now(this.#awaited.workflowRuns), runs: now(this.#awaited.runs) };
+  }
+}

@@ -1,0 +1,120 @@
+/** Calls with values of JavaScript in place of bytes. */
+import { types } from "node:util";
+import { charsetOf, encodingOf } from "#api/charset.ts";
+import type { Gateway } from "#sdk/gateway/gateway.ts";
+import { type CallAnswer, type CallOptions, callFunction } from "./functions.ts";
+
+/** The function itself answered with an HTTP status of 400 or more. */
+export class FunctionAnswerError extends Error {
+  override readonly name = "FunctionAnswerError";
+  readonly code: number;
+  /** What it answered. */
+  readonly answer: unknown;
+
+  constructor(name: string, code: number, answer: unknown) {
+    super(`function ${name} answered ${code}: ${typeof answer === "string" ? answer : JSON.stringify(answer)}`);
+    this.code = code;
+    this.answer = answer;
+  }
+}
+
+async function bytesOf(input: unknown): Promise<Uint8Array | undefined> {
+  if (ArrayBuffer.isView(input)) return new Uint8Array(input.buffer, input.byteOffset, input.byteLength);
+  if (input instanceof Blob) return new Uint8Array(await input.arrayBuffer());
+  return input instanceof ArrayBuffer || input instanceof SharedArrayBuffer ? new Uint8Array(input) : undefined;
+}
+
+/** Converts or rejects the values that JSON.stringify would silently write as {}, as the worker does for an answer. */
+function replacer(key: string, value: unknown): unknown {
+  if (typeof value !== "object" || value === null || types.isBoxedPrimitive(value)) return value;
+  if (value instanceof Set || types.isTypedArray(value)) return [...value];
+  if (value instanceof Map && [...value.keys()].every((one) => Object(one) !== one)) return Object.fromEntries(value);
+  const tag = Object.prototype.toString.call(value).slice(8, -1);
+  const isOpaque = tag !== "Object" && tag !== "Array" && Object.keys(value).length === 0;
+  if (isOpaque && value instanceof Error) return { name: value.name, message: value.message };
+  if (!isOpaque && !(Symbol.asyncIterator in value)) return value;
+  const place = key === "" ? "" : ` in the field ${JSON.stringify(key)}`;
+  throw new TypeError(`the ${value.constructor?.name ?? tag}${place} cannot be sent as JSON; convert it first`);
+}
+
+function jsonOf(input: unknown): Buffer {
+  const text: string | undefined = input === undefined ? "" : JSON.stringify(input, replacer);
+  if (text === undefined) throw new TypeError(`a ${typeof input} cannot be sent as JSON`);
+  return Buffer.from(text);
+}
+
+async function send(gateway: Pick<Gateway, "send">, target: Target, input: unknown, options: CallOptions) {
+  const bytes = await bytesOf(input);
+  const bytesType = (input instanceof Blob && input.type) || "application/octet-stream";
+  const { contentType = bytes === undefined ? "application/json" : bytesType } = options;
+  const answer = await callFunction(gateway, target, bytes ?? jsonOf(input), { ...options, contentType });
+  if (answer.code >= 400) throw new FunctionAnswerError(target.name, answer.code, await readValue(answer));
+  return answer;
+}
+
+interface Target {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/**
+ * Calls a function with a value, or with bytes as they are.
+ *
+ * @returns its answer: JSON as a value, text as text, everything else as bytes; what it yields as an array
+ * @throws StatusError when it has no answer (reasons HandlerFailed, CallTimeout, TooManyCalls and others), FunctionAnswerError
+ */
+export async function callWithValue(
+  gateway: Pick<Gateway, "send">,
+  target: Target,
+  input: unknown,
+  options: CallOptions = {},
+): Promise<unknown> {
+  return readValue(await send(gateway, target, input, options));
+}
+
+/**
+ * Calls a function that yields, and gives each item when it comes; bytes and text come in pieces of any size, and a value that is
+ * returned as the only item. Whoever stops reading ends the function.
+ *
+ * @throws as {@link callWithValue} does
+ */
+export async function* streamValues(
+  gateway: Pick<Gateway, "send">,
+  target: Target,
+  input: unknown,
+  options: CallOptions = {},
+): AsyncGenerator<unknown> {
+  const answer = await send(gateway, target, input, options);
+  const type = mediaType(answer);
+  if (type === "application/json") {
+    const value = await readValue(answer);
+    if (value !== undefined) yield value;
+  } else if (type === "application/x-ndjson") yield* itemsIn(answer.body);
+  else yield* type.startsWith("text/") ? textsIn(answer.body, decoderFor(answer)) : answer.body;
+}
+
+const mediaType = ({ contentType }: CallAnswer) => contentType.replace(/;.*/, "").trim().toLowerCase();
+
+async function readValue(answer: CallAnswer): Promise<unknown> {
+  const type = mediaType(answer);
+  if (type === "application/x-ndjson") return Array.fromAsync(itemsIn(answer.body));
+  const bytes = Buffer.concat(await Array.fromAsync(answer.body));
+  if (type === "application/json") return bytes.length === 0 ? undefined : JSON.parse(decoderFor(answer).decode(bytes));
+  return type.startsWith("text/") ? decoderFor(answer).decode(bytes) : bytes;
+}
+
+const decoderFor = ({ contentType }: CallAnswer) => new TextDecoder(encodingOf(charsetOf(contentType) ?? "utf-8"));
+
+async function* textsIn(body: CallAnswer["body"], decoder = new TextDecoder()): AsyncGenerator<string> {
+  for await (const chunk of body) yield decoder.decode(chunk, { stream: true });
+}
+
+async function* itemsIn(body: CallAnswer["body"]): AsyncGenerator<unknown> {
+  let rest = "";
+  for await (const text of textsIn(body)) {
+    const lines = (rest + text).split("\n");
+    rest = lines.pop() ?? "";
+    for (const line of lines) if (line !== "") yield JSON.parse(line);
+  }
+  if (rest !== "") yield JSON.parse(rest);
+}

@@ -1,0 +1,131 @@
+import type { Task } from "#api/gateway-api.ts";
+import type { RunSpec } from "#api/kinds/run.ts";
+import { sessionProtocol } from "#api/session-api.ts";
+import { systemClock as clock } from "#kube/system-clock.ts";
+import { systemRandom as random } from "#kube/system-random.ts";
+import { failure, StatusError } from "#kube/transport.ts";
+import { Download } from "#sdk/artifacts/download.ts";
+import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
+import type { Cluster } from "#sdk/cluster/cluster.ts";
+import { callWithValue, streamValues } from "#sdk/functions/values.ts";
+import { ConnectedSession } from "#sdk/sessions/connected.ts";
+import { SessionLine } from "#sdk/sessions/connection.ts";
+import { SessionEndedError } from "#sdk/sessions/errors.ts";
+import { type OpenSessionOptions, sessionRun } from "#sdk/sessions/open.ts";
+import { checkOpeningOptions, finishOpening, type SessionStatus } from "#sdk/sessions/opening.ts";
+import type { Sandbox } from "#sdk/sessions/sandbox.ts";
+import type { GatewayPlace } from "./address.ts";
+import { Gateway } from "./gateway.ts";
+import { TaskApi } from "./task-api.ts";
+
+export interface GatewayOptions extends GatewayPlace {
+  /** A token of the cluster; a function is asked before each request, for tokens that are renewed. */
+  readonly token: string | (() => string | Promise<string>);
+  /** Default `default`. */
+  readonly namespace?: string | undefined;
+  /**
+   * How long to retry after a 429, a 5xx or a broken connection, in milliseconds. The default is 2 minutes, and 0 turns retries off.
+   * Function calls are never retried.
+   */
+  readonly retryTimeoutMs?: number | undefined;
+}
+
+/** A cluster as its gateway shows it. Every refusal is a StatusError. Logs come from the API server: `connect()` has them. */
+export interface GatewayClient extends Pick<Cluster, "callFunction" | "streamFunction" | "close">, AsyncDisposable {
+  /**
+   * Runs a task to its end, however it ends.
+   * @param options what comes again with the same `key` runs once; `signal` cancels the task
+   */
+  runTask(spec: RunSpec, options?: { readonly key?: string; readonly signal?: AbortSignal }): Promise<Task>;
+  /** Waits for the end of a task, or of a session that was closed. */
+  wait(name: string, signal?: AbortSignal): Promise<Task>;
+  /** Downloads an artifact in place of the file, which is there whole or not at all. @throws ArtifactDamagedError */
+  download(task: Task, artifact: string, path: string): Promise<void>;
+  /** Opens a sandbox on a warm Pod. @throws SessionEndedError when it never opened, SessionOpenTimeoutError */
+  openSession(
+    options: Omit<OpenSessionOptions, "name" | "labels" | "annotations">,
+  ): Promise<Sandbox & { readonly name: string }>;
+}
+
+const isOpen = ({ phase }: Task) => phase === "Ready" || phase === "Finalizing";
+const whyEnded = ({ name, phase, reason, message }: Task) =>
+  `session ${name} is ${[phase, reason, message].filter(Boolean).join(": ")}`;
+
+/** Opens a cluster by the address of its Runtime Gateway and a token, for programs without a kubeconfig. Nothing is sent yet. */
+export function connectGateway(options: GatewayOptions): GatewayClient {
+  const { token, namespace = "default", retryTimeoutMs = 120_000, ...place } = options;
+  if (!(retryTimeoutMs >= 0)) throw new RangeError(`retryTimeoutMs must be 0 or more, but it is ${retryTimeoutMs}`);
+  const headers = async () => ({
+    authorization: `Bearer ${(typeof token === "string" ? token : await token()).trim()}`,
+  });
+  const gateway = new Gateway(place, async () => ({ headers: await headers() }), clock);
+  const tasks = new TaskApi({ gateway, namespace, retryTimeoutMs, clock, random });
+  const { at } = tasks;
+  const wait = (name: string, signal?: AbortSignal) => tasks.until(at`/tasks/${name}`, () => false, signal);
+
+  async function join(name: string, signal: AbortSignal, onStatus: (status: SessionStatus) => void) {
+    const path = at`/sessions/${name}`;
+    let hasReason = false;
+    const observe = (task: Task) => {
+      onStatus(task);
+      hasReason = task.reason !== undefined;
+      return isOpen(task);
+    };
+    const opened = await tasks.until(path, observe, signal, () => !hasReason);
+    if (opened.done) throw new SessionEndedError(whyEnded(opened));
+    const { openWebSocket } = await import("#kube/web-socket.ts");
+    const url = place.url.replace(/^http/, "ws").replace(/\/$/, "") + at`/sessions/${name}/connect`;
+    const target = {
+      url,
+      protocols: [sessionProtocol],
+      tls: { ca: place.ca },
+      what: `session ${name}`,
+      now: () => clock.now(),
+      onClose() {},
+    };
+    const line = new SessionLine({
+      clock,
+      random,
+      open: async (signal) => openWebSocket({ ...target, headers: await headers(), signal }),
+      whyOver: () => tasks.ask({ method: "GET", path }).then((now) => (isOpen(now) ? undefined : whyEnded(now))),
+    });
+    await line.whenConnected(signal);
+    return Object.assign(new ConnectedSession(line, random, () => tasks.ask({ method: "DELETE", path })), { name });
+  }
+
+  return {
+    wait,
+    async runTask(spec, { key, signal } = {}) {
+      const { name } = await tasks.create("task", spec, { key, signal });
+      return wait(name, signal).finally(() => signal?.aborted && tasks.cancelQuietly(name));
+    },
+    async download({ name, artifacts }, artifact, path) {
+      const ref = artifacts.find((one) => one.name === artifact);
+      if (ref === undefined)
+        throw new StatusError(failure(404, "NotFound", `task ${name} has no artifact ${artifact}`));
+      const file = await systemDownloadFiles.openPartial(path, random.uuid());
+      try {
+        const download = await Download.begin(ref, file);
+        await tasks.download(name, artifact, download);
+        await download.verify();
+        await file.finish({});
+      } catch (error) {
+        await file.discard();
+        throw error;
+      }
+    },
+    async openSession(options) {
+      checkOpeningOptions(options);
+      const { name } = await tasks.create("session", sessionRun(options).spec, { signal: options.signal });
+      return finishOpening(
+        { name, connect: (signal, onStatus) => join(name, signal, onStatus), cancel: () => tasks.cancelQuietly(name) },
+        options,
+        clock,
+      );
+    },
+    callFunction: (name, input, options) => callWithValue(gateway, { namespace, name }, input, options),
+    streamFunction: (name, input, options) => streamValues(gateway, { namespace, name }, input, options),
+    close: () => gateway.close(),
+    [Symbol.asyncDispose]: () => gateway.close(),
+  };
+}

@@ -1,0 +1,115 @@
+/** Adapter: the connection to the Runtime Gateway of a cluster. */
+
+import tls from "node:tls";
+import { buildConnector, type Dispatcher, Pool } from "undici";
+import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
+import { statusError } from "#kube/http-status.ts";
+import type { Credentials } from "#kube/http-transport.ts";
+import type { Clock } from "#kube/ports.ts";
+import { StatusError, TransportError } from "#kube/transport.ts";
+import type { GatewayPlace } from "./address.ts";
+
+export interface GatewayRequest {
+  readonly method: "GET" | "POST" | "DELETE";
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array;
+  readonly signal?: AbortSignal | undefined;
+  /** Fails the request when nothing arrives for this long. By default there is no limit, because a function has its own. */
+  readonly idleTimeoutMs?: number;
+}
+
+export interface GatewayAnswer {
+  readonly code: number;
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+  /** Comes in pieces; to be read once. */
+  readonly body: AsyncIterable<Uint8Array>;
+}
+
+/** The PEM of the CAs that Node.js trusts by default. Versions before 22.15 can list only the bundled ones. */
+export const systemCas = (): string => (tls.getCACertificates?.() ?? tls.rootCertificates).join("\n");
+
+/** Sends requests in the name of a user of the cluster. */
+export class Gateway {
+  readonly #credentials: (renew: boolean) => Promise<Credentials>;
+  readonly #clock: Clock;
+  readonly #pool: Pool;
+  readonly #closing = new AbortController();
+  #hasConnected = false;
+  readonly url: string;
+
+  constructor({ url, ca }: GatewayPlace, credentials: (renew: boolean) => Promise<Credentials>, clock: Clock) {
+    this.url = url;
+    this.#credentials = credentials;
+    this.#clock = clock;
+    this.#pool = new Pool(new URL(url).origin, {
+      allowH2: false,
+      pipelining: 1,
+      // Load balancers drop idle connections silently, and a function call that is sent into one cannot be repeated.
+      keepAliveMaxTimeout: 25_000,
+      connect(options, done) {
+        // A kubeconfig may have a certificate in place of a token.
+        credentials(false)
+          .then(({ tls: { cert, key } = {} }) =>
+            buildConnector({ timeout: 10_000, allowH2: false, ca, cert, key })(options, done),
+          )
+          .catch((error: Error) => done(error, null));
+      },
+    }).once("connect", () => {
+      this.#hasConnected = true;
+    });
+  }
+
+  /** Whether a connection has ever been established. */
+  get hasConnected(): boolean {
+    return this.#hasConnected;
+  }
+
+  /** Aborted by {@link close}. */
+  get closed(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  /**
+   * @returns an answer whose body has to be read
+   * @throws StatusError when the platform or a proxy refuses; TransportError when there is no answer
+   */
+  send(request: GatewayRequest): Promise<GatewayAnswer> {
+    // Nothing was done for a caller who is not known, so it may be sent again.
+    return this.#send(request, false).catch((error: unknown) =>
+      error instanceof StatusError && error.code === 401 ? this.#send(request, true) : Promise.reject(error),
+    );
+  }
+
+  async #send(request: GatewayRequest, renew: boolean): Promise<GatewayAnswer> {
+    const { method, path, headers, body, signal, idleTimeoutMs = 0 } = request;
+    const { headers: identity } = await this.#credentials(renew);
+    let answer: Dispatcher.ResponseData;
+    try {
+      answer = await this.#pool.request({
+        method,
+        path: `${new URL(this.url).pathname.replace(/\/$/, "")}${path}`,
+        headers: { ...headers, ...identity },
+        body: body ?? null,
+        headersTimeout: idleTimeoutMs,
+        bodyTimeout: idleTimeoutMs,
+        ...(signal !== undefined && { signal }),
+      });
+    } catch (error) {
+      signal?.throwIfAborted();
+      throw new TransportError(`the gateway at ${this.url} does not answer`, { cause: error });
+    }
+    // A function may answer with any code. What lacks the name of a call comes from the gateway, or from a proxy before it.
+    const isAnswer = answer.statusCode < 300 || answer.headers[callIdHeader] !== undefined;
+    if (isAnswer && answer.headers[failureHeader] === undefined)
+      return { code: answer.statusCode, headers: answer.headers, body: answer.body };
+    const retryAfter = answer.headers["retry-after"];
+    const text = await answer.body.text().catch(() => ""); // the status code is enough if the connection breaks
+    throw statusError(`${method} ${path}`, answer.statusCode, text, retryAfter?.toString(), this.#clock.now());
+  }
+
+  close(): Promise<void> {
+    this.#closing.abort(new TransportError(`the client of the gateway at ${this.url} was closed`));
+    return this.#pool.destroy();
+  }
+}

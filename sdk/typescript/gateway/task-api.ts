@@ -1,0 +1,134 @@
+import { json } from "node:stream/consumers";
+import { nameForKey, type Task } from "#api/gateway-api.ts";
+import type { RunSpec } from "#api/kinds/run.ts";
+import type { Clock, Random } from "#kube/ports.ts";
+import { TransportError } from "#kube/transport.ts";
+import type { Download } from "#sdk/artifacts/download.ts";
+import type { Gateway, GatewayRequest } from "./gateway.ts";
+import { withRetries } from "./retry.ts";
+
+/** How long the gateway holds a poll. Envoy's default timeout is 15 seconds, and many load balancers use 30. */
+const pollSeconds = 10;
+/** A connection that is silent for this long counts as broken. */
+const idleTimeoutMs = 45_000;
+/** A gateway that was never reached probably has a wrong address or CA, and cleaning up must not delay an error for long. */
+const shortRetryMs = 3000;
+
+export interface TaskApiDeps {
+  readonly gateway: Gateway;
+  readonly namespace: string;
+  readonly retryTimeoutMs: number;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** The gateway's requests for tasks and sessions. Unlike function calls, all of them are safe to repeat, and are retried. */
+export class TaskApi {
+  readonly #deps: TaskApiDeps;
+
+  constructor(deps: TaskApiDeps) {
+    this.#deps = deps;
+  }
+
+  /** A template tag for a path in the namespace. */
+  readonly at = (parts: TemplateStringsArray, ...names: string[]): string =>
+    `/v1/namespaces/${encodeURIComponent(this.#deps.namespace)}${String.raw(parts, ...names.map(encodeURIComponent))}`;
+
+  ask(request: GatewayRequest & { readonly method: "GET" | "DELETE" }): Promise<Task> {
+    return this.#retry(() => this.#json(request), request.signal);
+  }
+
+  /**
+   * Polls a task or a session until the condition holds or it has ended.
+   *
+   * @param isUrgent whether the next poll should be short, because the caller is waiting for a change that does not end a poll
+   */
+  async until(
+    path: string,
+    holds: (task: Task) => boolean,
+    signal?: AbortSignal,
+    isUrgent = () => false,
+  ): Promise<Task> {
+    for (;;) {
+      // A retry does not wait, so it also succeeds behind a proxy whose timeout is shorter than the poll.
+      const poll = (failures: number) =>
+        this.#json({
+          method: "GET",
+          path: failures === 0 ? `${path}?wait=${isUrgent() ? 1 : pollSeconds}s` : path,
+          signal,
+        });
+      const task = await this.#retry(poll, signal);
+      if (task.done || holds(task)) return task;
+    }
+  }
+
+  /** Creates a task or a session exactly once. If the signal interrupts the retries, it cancels what they may have created. */
+  async create(
+    mode: "task" | "session",
+    spec: RunSpec,
+    options: { readonly key?: string | undefined; readonly signal?: AbortSignal | undefined },
+  ): Promise<Task> {
+    const { key = this.#deps.random.uuid(), signal } = options;
+    signal?.throwIfAborted();
+    const request = {
+      method: "POST",
+      path: mode === "task" ? this.at`/tasks` : this.at`/sessions`,
+      headers: { "idempotency-key": key, "content-type": "application/json" },
+      body: Buffer.from(JSON.stringify(spec)),
+    } as const;
+    try {
+      return await this.#retry(() => this.#json(request), signal);
+    } catch (error) {
+      if (signal?.aborted && error === signal.reason) await this.cancelQuietly(nameForKey(mode, key));
+      throw error;
+    }
+  }
+
+  /** Cancels a task or a session after another error, which is the one to report. */
+  async cancelQuietly(name: string): Promise<void> {
+    const cancel = () => this.#json({ method: "DELETE", path: this.at`/tasks/${name}` });
+    await this.#retry(cancel, undefined, true).catch(() => {});
+  }
+
+  /** Receives all bytes of an artifact. */
+  download(name: string, artifact: string, download: Download): Promise<void> {
+    const path = this.at`/tasks/${name}/artifacts/${artifact}`;
+    return this.#retry(async () => {
+      await download.receive(async (start) => skip(this.#bytes({ method: "GET", path }), start));
+      if (!download.complete) throw new TransportError(`the download of artifact ${artifact} ended early`);
+    });
+  }
+
+  #retry<T>(attempt: (failures: number) => Promise<T>, signal?: AbortSignal, isCleanup = false): Promise<T> {
+    const { gateway, retryTimeoutMs } = this.#deps;
+    return withRetries(attempt, {
+      ...this.#deps,
+      timeoutMs: () => (gateway.hasConnected && !isCleanup ? retryTimeoutMs : Math.min(retryTimeoutMs, shortRetryMs)),
+      signal: signal === undefined ? gateway.closed : AbortSignal.any([signal, gateway.closed]),
+    });
+  }
+
+  #json(request: GatewayRequest): Promise<Task> {
+    return json(this.#bytes(request)) as Promise<Task>;
+  }
+
+  async *#bytes(request: GatewayRequest): AsyncGenerator<Uint8Array> {
+    const { gateway } = this.#deps;
+    const { body } = await gateway.send({ ...request, idleTimeoutMs });
+    try {
+      yield* body;
+    } catch (error) {
+      request.signal?.throwIfAborted();
+      throw new TransportError(`the connection to the gateway at ${gateway.url} broke`, { cause: error });
+    }
+  }
+}
+
+/** The gateway always sends an artifact from its first byte. */
+async function* skip(chunks: AsyncIterable<Uint8Array>, bytes: number): AsyncGenerator<Uint8Array> {
+  let left = bytes;
+  for await (const chunk of chunks) {
+    if (chunk.length > left) yield chunk.subarray(left);
+    left = Math.max(0, left - chunk.length);
+  }
+}

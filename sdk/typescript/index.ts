@@ -1,0 +1,56 @@
+/// <reference types="node" preserve="true" />
+/** What programs that use kruntimes import: `import { connect } from "kruntimes"`. */
+
+export type { Task } from "#api/gateway-api.ts";
+export type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+export type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
+export type { Run, RunPhase, RunSpec, RunStatus } from "#api/kinds/run.ts";
+export type { Runtime } from "#api/kinds/runtime.ts";
+export type { Action, Workflow } from "#api/kinds/workflow.ts";
+export type { WorkflowAction } from "#api/kinds/workflow-action.ts";
+export type { WorkflowRun, WorkflowRunPhase, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+export type { LogItem } from "#api/log-api.ts";
+export type { KubeList, KubeObject, ObjectMeta, WatchEvent } from "#api/meta.ts";
+export {
+  actions,
+  persistentWorkspaces,
+  runs,
+  runtimes,
+  workflowActions,
+  workflowRuns,
+  workflows,
+} from "#api/resources.ts";
+export type { OperationInfo, SessionFailure, SessionFile, TerminalSize } from "#api/session-api.ts";
+export type { ResourceClient, ResourceType } from "#kube/resource.ts";
+export { isAlreadyExists, isConflict, isForbidden, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
+export { DeletedError } from "#kube/watch-object.ts";
+export type { ArtifactEntry } from "#sdk/artifacts/artifact-refs.ts";
+export { ArtifactDamagedError, ArtifactNotReadableError } from "#sdk/artifacts/artifacts.ts";
+export { type Cluster, type ConnectOptions, connect } from "#sdk/cluster/cluster.ts";
+export { NoClusterError } from "#sdk/cluster/connection.ts";
+export type { CreateOptions } from "#sdk/cluster/create-options.ts";
+export type {
+  DownloadArtifactOptions,
+  Ended,
+  Handle,
+  LogOptions,
+  OutputItem,
+  WaitOptions,
+} from "#sdk/cluster/handle.ts";
+export { type CallOptions, FunctionNotReadyError } from "#sdk/functions/functions.ts";
+export { FunctionAnswerError } from "#sdk/functions/values.ts";
+export { NoGatewayError } from "#sdk/gateway/address.ts";
+export { connectGateway, type GatewayClient, type GatewayOptions } from "#sdk/gateway/connect.ts";
+export { OperationFailedError, SessionEndedError, SessionOpenTimeoutError } from "#sdk/sessions/errors.ts";
+export type { OpenSessionOptions } from "#sdk/sessions/open.ts";
+export type { SessionWaiting } from "#sdk/sessions/opening.ts";
+export type {
+  CommandOptions,
+  CommandResult,
+  Content,
+  Sandbox,
+  SessionCommand,
+  SpawnOptions,
+} from "#sdk/sessions/sandbox.ts";
+export type { Session } from "#sdk/sessions/session.ts";
+export { ActionError } from "#sdk/workflows/action-request.ts";

@@ -1,0 +1,31 @@
+import type { Run } from "#api/kinds/run.ts";
+import type { LogItem } from "#api/log-api.ts";
+import { runs } from "#api/resources.ts";
+import { artifactsOfRun } from "#sdk/artifacts/artifact-refs.ts";
+import type { Executed, LogOptions } from "#sdk/cluster/handle.ts";
+import type { Place } from "#sdk/context.ts";
+import { flatten } from "#sdk/logs/flatten.ts";
+import { createLogs, fromStart } from "#sdk/logs/logs.ts";
+import { cancelRun, hasEnded } from "./runs.ts";
+
+/** Runs, as handles treat them. */
+export const executedRun: Executed<Run> = {
+  resource: runs,
+  hasEnded,
+  cancel: cancelRun,
+  artifacts: artifactsOfRun,
+  logs: readRunLog,
+};
+
+/** The records of a Run's log from its first attempt on. */
+export function readRunLog(
+  name: string,
+  { client, namespace, clock, random }: Place,
+  { follow = true, signal }: LogOptions = {},
+): AsyncIterable<LogItem> {
+  async function* batches() {
+    const logs = createLogs({ transport: client.transport, clock, random });
+    yield* await logs.getLogs(namespace, name, { follow, cursor: fromStart }).batches(signal);
+  }
+  return flatten(batches(), follow ? signal : undefined);
+}

@@ -1,0 +1,189 @@
+import type {
+  CommandOperation,
+  OperationInfo,
+  SessionFile,
+  SessionOperation,
+  SessionResult,
+} from "#api/session-api.ts";
+import type { Random } from "#kube/ports.ts";
+import type { SessionLine } from "./connection.ts";
+import { OperationFailedError, withOutput } from "./errors.ts";
+import { bytesOf } from "./remote-input.ts";
+import type { OutputPiece, RemoteOperation } from "./remote-operation.ts";
+import type { CommandOptions, Content, Sandbox, SessionCommand, SpawnOptions } from "./sandbox.ts";
+
+/** What {@link Sandbox.exec} keeps of the output in bytes. More is an error: {@link Sandbox.spawn} has no limit. */
+const maxOutputBytes = 64 * 1024 * 1024;
+
+/** The operations of a session over its line, whichever door that goes through. */
+export class ConnectedSession implements Sandbox {
+  readonly #line: SessionLine;
+  readonly #random: Random;
+  readonly #drain: () => Promise<unknown>;
+
+  /** @param drain asks its Run to end */
+  constructor(line: SessionLine, random: Random, drain: () => Promise<unknown>) {
+    this.#line = line;
+    this.#random = random;
+    this.#drain = drain;
+  }
+
+  async exec(command: string | readonly string[], { input, ...options }: CommandOptions = {}) {
+    const operation = this.#beginCommand(command, { ...options, input: input !== undefined });
+    if (input !== undefined) this.#feed(operation, input);
+    const running = this.#command(operation);
+    const pieces: Record<OutputPiece["stream"], Buffer[]> = { stdout: [], stderr: [] };
+    const text = (stream: OutputPiece["stream"]) => Buffer.concat(pieces[stream]).toString("utf8");
+    const output = () => ({ stdout: text("stdout"), stderr: text("stderr") });
+    let size = 0;
+    for await (const { stream, data } of running.output) {
+      size += data.byteLength;
+      if (size > maxOutputBytes) {
+        const error = new RangeError(`the command printed more than ${maxOutputBytes} bytes; read it with spawn()`);
+        operation.abandon(error);
+        throw Object.assign(error, output());
+      }
+      pieces[stream].push(data);
+    }
+    const result = await running.result.catch((error: unknown) => Promise.reject(withOutput(error, output())));
+    return { ...result, ...output() };
+  }
+
+  spawn(command: string | readonly string[], options: SpawnOptions = {}): SessionCommand {
+    return this.#command(this.#beginCommand(command, options));
+  }
+
+  #beginCommand(command: string | readonly string[], options: SpawnOptions): RemoteOperation {
+    const { directory, env, timeoutMs, signal, input, terminal, background, shell, id } = options;
+    signal?.throwIfAborted();
+    const content = {
+      ...programOf(command, shell),
+      ...(directory !== undefined && { directory }),
+      ...(env !== undefined && { env }),
+      ...(timeoutMs !== undefined && { timeoutMs }),
+      ...(input && { input }),
+      ...(terminal !== undefined && { terminal }),
+      ...(background && { background }),
+    };
+    return this.#begin({ command: content }, signal, id);
+  }
+
+  attach(id: string): SessionCommand {
+    return this.#command(this.#line.begin(id, undefined));
+  }
+
+  operations(): Promise<readonly OperationInfo[]> {
+    return this.#line.list();
+  }
+
+  async readFile(path: string): Promise<Buffer> {
+    const pieces: Buffer[] = [];
+    for await (const piece of this.readStream(path)) pieces.push(piece);
+    return Buffer.concat(pieces);
+  }
+
+  async *readStream(path: string, range: { readonly offset?: number; readonly length?: number } = {}) {
+    const operation = this.#begin({ readFile: { path, ...range } });
+    try {
+      for await (const { data } of operation.output()) yield data;
+      await operation.result;
+    } finally {
+      if (!operation.isOver) this.#line.cancel(operation.id);
+    }
+  }
+
+  async writeFile(path: string, content: Content, options: { readonly mode?: number; readonly append?: boolean } = {}) {
+    await this.#upload({ writeFile: { path, ...options } }, content);
+  }
+
+  async *listFiles(path = "."): AsyncGenerator<SessionFile> {
+    for (let after: string | undefined; ; ) {
+      const listFiles = { path, limit: 1000, ...(after !== undefined && { after }) };
+      const { files = [], next } = await this.#do({ listFiles });
+      yield* files;
+      if (next === undefined) return;
+      after = next;
+    }
+  }
+
+  async makeDirectory(path: string): Promise<void> {
+    await this.#do({ makeDirectory: { path } });
+  }
+
+  async remove(path: string): Promise<void> {
+    await this.#do({ remove: { path } });
+  }
+
+  async rename(from: string, to: string): Promise<void> {
+    await this.#do({ rename: { from, to } });
+  }
+
+  async copy(from: string, to: string): Promise<void> {
+    await this.#do({ copy: { from, to } });
+  }
+
+  async extract(archive: Content, path = "."): Promise<void> {
+    await this.#upload({ extract: { path } }, archive);
+  }
+
+  disconnect(): void {
+    this.#line.close();
+  }
+
+  async close(): Promise<void> {
+    for (const { id } of this.#line.running) this.#line.cancel(id);
+    await this.#drain().finally(() => this.#line.close());
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #begin(content: SessionOperation, signal?: AbortSignal, id = this.#random.uuid()): RemoteOperation {
+    const operation = this.#line.begin(id, content);
+    const abort = () => operation.abandon(signal?.reason);
+    signal?.addEventListener("abort", abort, { once: true });
+    const forget = () => signal?.removeEventListener("abort", abort);
+    operation.result.then(forget, forget);
+    return operation;
+  }
+
+  #do(content: SessionOperation): Promise<SessionResult> {
+    return this.#begin(content).result;
+  }
+
+  async #upload(content: SessionOperation, source: Content): Promise<void> {
+    const operation = this.#begin(content);
+    this.#feed(operation, source);
+    await operation.result;
+  }
+
+  #feed(operation: RemoteOperation, source: Content): void {
+    operation.input.feed(source).catch((error: unknown) => operation.abandon(error));
+  }
+
+  #command(operation: RemoteOperation): SessionCommand {
+    const { id, input } = operation;
+    const result = operation.result.then(({ exitCode, signal, message }) => {
+      if (exitCode === undefined) throw new OperationFailedError("Conflict", `${id} is no command`);
+      return { exitCode, ...(signal !== undefined && { signal }), ...(message !== undefined && { message }) };
+    });
+    result.catch(() => {}); // told to those who ask
+    return {
+      id,
+      started: operation.started,
+      output: operation.output(),
+      result,
+      write: (data) => input.write(bytesOf(data)),
+      end: () => input.end(),
+      resize: (size) => this.#line.resize(id, size),
+      cancel: () => this.#line.cancel(id),
+    };
+  }
+}
+
+function programOf(command: string | readonly string[], shell: string | undefined): CommandOperation {
+  if (typeof command === "string") return shell === undefined ? { shell: command } : { argv: [shell, "-c", command] };
+  if (shell === undefined) return { argv: command };
+  throw new TypeError("the option shell applies only to a command string; remove it, or pass the command as a string");
+}

@@ -1,0 +1,306 @@
+import { getEventListeners } from "node:events";
+import { PassThrough } from "node:stream";
+import { beforeEach, expect, test } from "vitest";
+import { sleep } from "#kube/ports.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import { failure, type MessageSocket, StatusError, TransportError } from "#kube/transport.ts";
+import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
+import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
+import { ConnectedSession } from "./connected.ts";
+import { SessionLine } from "./connection.ts";
+import type { Content } from "./sandbox.ts";
+
+let stage: SessionStage;
+let line: SessionLine;
+/** What an attempt to connect fails with, if it does. */
+let refusal: Error | undefined;
+let over: string | undefined;
+let tries: number;
+let cut: (why?: Error) => void;
+
+beforeEach(async () => {
+  stage = new SessionStage();
+  [refusal, over, tries] = [undefined, undefined, 0];
+  const session = await stage.open();
+  const socket = (from: PassThrough, to: PassThrough): MessageSocket => ({
+    protocol: "",
+    messages: () => from,
+    send: async (bytes) => void to.write(bytes),
+    close: () => void to.end(),
+  });
+  line = new SessionLine({
+    clock: stage.clock,
+    random: seededRandom(1),
+    whyOver: async () => over,
+    async open() {
+      // A client that never pauses would never let the test go on.
+      if (++tries > 1000) throw new Error("too many tries");
+      if (refusal !== undefined) throw refusal;
+      const [up, down] = [new PassThrough({ objectMode: true }), new PassThrough({ objectMode: true })];
+      cut = (why = new TransportError("cut")) => {
+        up.destroy();
+        down.destroy(why);
+      };
+      void session.connect(socket(up, down));
+      return socket(down, up);
+    },
+  });
+  await line.connected;
+  return () => line.close();
+});
+
+/** What a promise has come to after some time. */
+async function after(ms: number, promise: Promise<unknown>) {
+  const outcome = promise.catch((error: Error) => error.message);
+  await stage.clock.elapse(ms);
+  return Promise.race([outcome, "nothing yet"]);
+}
+const status = (code: number) => new StatusError(failure(code, "Refused", `status ${code}`));
+const endless = commandOf({ durationMs: 1e9 }, { timeoutMs: 1e9 });
+
+test("output of any size arrives once and in order over a line that breaks", async () => {
+  const output = Array.from({ length: 20 }, (_, n) => ({ atMs: n * 50, data: `${n}`.padEnd(50_000) }));
+  const operation = line.begin("a", commandOf({ durationMs: 1000, output }));
+  for (const ms of [60, 200]) stage.clock.after(ms, () => cut());
+  const pieces = Array.fromAsync(operation.output(), ({ data }) => data.toString());
+  expect(await after(5000, operation.result)).toEqual({ exitCode: 0 });
+  expect((await pieces).join("")).toBe(output.map(({ data }) => data).join(""));
+  expect([tries, line.running, await line.list()]).toEqual([3, [], []]);
+});
+
+test("input arrives once over a line that breaks, and who attaches goes on behind it", async () => {
+  const first = line.begin("w", { writeFile: { path: "f" } });
+  await first.input.write(Buffer.from("one "));
+  cut();
+  await after(1000, first.input.write(Buffer.alloc(600_000, "x")));
+  const { input, result } = line.begin("w", undefined);
+  await after(
+    0,
+    input.write(Buffer.from(" two")).then(() => input.end()),
+  );
+  expect(await after(0, result)).toEqual({ sizeBytes: 600_008 });
+  expect(Buffer.from(await stage.files.readFile("/w/f", 1e6)).toString()).toMatch(/^one x+ two$/);
+});
+
+test.each([
+  [new TransportError("no route"), "nothing yet", "no route"],
+  [status(429), "nothing yet", "status 429"],
+  [status(500), "nothing yet", "status 500"],
+  [status(409), "nothing yet", "nothing yet"],
+  [status(403), "status 403", "status 403"],
+  [new Error("odd"), "odd", "odd"],
+])("%s is, within two minutes: %s; then: %s", async (error, ...outcomes) => {
+  const { result } = line.begin("a", endless);
+  await stage.clock.elapse(600_000);
+  refusal = error;
+  cut();
+  expect([await after(119_000, result), await after(5000, result)]).toEqual(outcomes);
+  expect(tries).toBeLessThan(200);
+});
+
+test("the end of the session is told to all that wait, and to all that come", async () => {
+  [refusal, over] = [status(409), "it has expired"];
+  cut();
+  const waiting = [line.begin("a", endless).result, line.list()].map((one) =>
+    one.catch((error: Error) => error.message),
+  );
+  for (const one of waiting) expect(await after(1000, one)).toContain(over);
+  expect(await after(0, line.begin("b", endless).result)).toContain(over);
+  expect(await after(0, line.list())).toContain(over);
+});
+
+test("what is cancelled or asked while the line is broken is so when it is back", async () => {
+  const { result } = line.begin("a", endless);
+  await stage.clock.elapse(0);
+  cut();
+  line.cancel("a");
+  expect(await after(1000, line.list())).toMatchObject([{ id: "a" }]);
+  expect(await after(0, result)).toContain("cancelled");
+});
+
+const sandbox = () => new ConnectedSession(line, seededRandom(2), async () => {});
+const shell = (program: SimulatedProgram) => JSON.stringify(program);
+
+test("writes that nobody has waited for arrive in their order, and before the end", async () => {
+  const { input, result } = line.begin("w", { writeFile: { path: "f" } });
+  await after(
+    1000,
+    Promise.all([input.write(Buffer.alloc(600_000, "a")), input.write(Buffer.from("b")), input.end(), result]),
+  );
+  const written = Buffer.from(await stage.files.readFile("/w/f", 1e6));
+  expect([written.length, written.indexOf("b")]).toEqual([600_001, 600_000]);
+});
+
+test("no write waits for a command that is over", async () => {
+  line.begin("first", endless);
+  const waiting = sandbox().spawn(shell({ durationMs: 1 }), { input: true });
+  const writes = Promise.all([waiting.write("a"), waiting.write("b"), waiting.end()]);
+  waiting.cancel();
+  expect(await after(1000, writes)).toEqual([undefined, undefined, undefined]);
+});
+
+test.each([
+  ["a command", (input: Content) => sandbox().exec(shell({ durationMs: 10 }), { input })],
+  ["an upload that is refused", (input: Content) => sandbox().writeFile("../outside", input)],
+])("input without an end is read no more after %s", async (_, use) => {
+  let isClosed = false;
+  async function* lines() {
+    try {
+      for (;;) yield await sleep(stage.clock, 5).then(() => Buffer.from("y\n"));
+    } finally {
+      isClosed = true;
+    }
+  }
+  await after(1000, use(lines()));
+  expect(isClosed).toBe(true);
+});
+
+test.each([
+  ["a command", (input: Content) => sandbox().exec(shell({ durationMs: 1e9 }), { input })],
+  ["an upload", (input: Content) => sandbox().writeFile("f", input)],
+])("input that cannot be read ends %s with its own error", async (_, use) => {
+  async function* broken() {
+    yield Buffer.from("a");
+    throw new Error("EIO");
+  }
+  expect(await after(1000, use(broken()))).toBe("EIO");
+  expect([await line.list(), await stage.files.stat("/w/f")]).toEqual([[], undefined]);
+});
+
+test("a command gets its options and gives its output by stream; a signal or its time limit ends it", async () => {
+  const printing = shell({ durationMs: 5, exitCode: 2, output: [{ data: "a" }, { stream: "stderr", data: "b" }] });
+  const ended = await after(100, sandbox().exec(["run", printing], { directory: "d", env: { A: "1" } }));
+  expect(ended).toEqual({ exitCode: 2, stdout: "a", stderr: "b" });
+  expect(stage.started).toMatchObject([{ args: ["run", printing], workingDir: "/w/d", env: { A: "1" } }]);
+  const leaving = new AbortController();
+  const long = shell({ durationMs: 1e9 });
+  const { result } = sandbox().spawn(long, { id: "left", signal: leaving.signal });
+  leaving.abort(new Error("enough"));
+  expect(await after(100, result)).toBe("enough");
+  expect(await after(100, sandbox().spawn(long, { id: "late", timeoutMs: 50 }).result)).toContain(
+    "exceeded its timeout",
+  );
+});
+
+test("files are written, moved, read in part and listed beyond one page", async () => {
+  const box = sandbox();
+  await box.writeFile("a", "one ");
+  await box.writeFile("a", "two", { append: true });
+  await box.makeDirectory("d");
+  await box.copy("a", "b");
+  await box.rename("b", "d/c");
+  await box.remove("a");
+  expect(String(await box.readFile("d/c"))).toBe("one two");
+  expect(await Array.fromAsync(box.readStream("d/c", { offset: 4, length: 2 }), String)).toEqual(["tw"]);
+  await expect(box.readFile("a")).rejects.toMatchObject({ reason: "NotFound" });
+  for (let n = 0; n < 1000; n++) await stage.files.makeDirectory(`/w/${n}`);
+  expect(await Array.fromAsync(box.listFiles())).toHaveLength(1001);
+});
+
+test("a signal ends a command also while the line is broken, and the session keeps nothing of it", async () => {
+  const leaving = new AbortController();
+  const output = Array.from({ length: 16 }, () => ({ data: "x".repeat(50_000) }));
+  const { result } = sandbox().spawn(shell({ durationMs: 1e9, output }), { signal: leaving.signal });
+  await stage.clock.elapse(10);
+  cut();
+  leaving.abort(new Error("enough"));
+  await expect(result).rejects.toThrow("enough");
+  await stage.clock.elapse(10_000);
+  expect([await line.list(), line.running]).toEqual([[], []]);
+});
+
+test("the session keeps nothing of a file whose reader has left", async () => {
+  await stage.files.writeFile("/w/large", Buffer.alloc(8_000_000));
+  for await (const _ of sandbox().readStream("large")) break;
+  await stage.clock.elapse(1000);
+  expect(await line.list()).toEqual([]);
+});
+
+test("a command that is aborted before it could be sent never begins", async () => {
+  const leaving = new AbortController();
+  cut();
+  const { result } = sandbox().spawn(shell({ durationMs: 1 }), { signal: leaving.signal });
+  leaving.abort(new Error("enough"));
+  expect(await after(10_000, result)).toBe("enough");
+  expect([stage.started, line.running]).toEqual([[], []]);
+});
+
+test("a signal that serves many commands keeps nothing of those that are over", async () => {
+  const { signal } = new AbortController();
+  const box = sandbox();
+  const ends = [5, 1e9].map((durationMs) => box.exec(shell({ durationMs }), { signal, timeoutMs: 50 }));
+  await after(1000, Promise.allSettled(ends));
+  expect(getEventListeners(signal, "abort")).toEqual([]);
+});
+
+test("the result of a command has a signal only when one ended it", async () => {
+  const resultOf = (program: SimulatedProgram) => after(100, sandbox().spawn(shell(program)).result);
+  expect(await resultOf({ durationMs: 1, signal: "SIGSEGV" })).toMatchObject({ exitCode: 139, signal: "SIGSEGV" });
+  expect(await resultOf({ durationMs: 1 })).toStrictEqual({ exitCode: 0 });
+});
+
+test("the error of a command that times out or loses its session has the output so far", async () => {
+  const stuck = shell({ durationMs: 1e9, output: [{ data: "out" }, { stream: "stderr", data: "err" }] });
+  const timedOut = sandbox()
+    .exec(stuck, { id: "a", timeoutMs: 50 })
+    .catch((error: unknown) => error);
+  expect(await after(100, timedOut)).toMatchObject({ reason: "TimedOut", stdout: "out", stderr: "err" });
+  const ended = sandbox()
+    .exec(stuck, { id: "b" })
+    .catch((error: unknown) => error);
+  await stage.clock.elapse(10);
+  [refusal, over] = [status(409), "it has expired"];
+  cut();
+  expect(await after(1000, ended)).toMatchObject({ name: "SessionEndedError", stdout: "out", stderr: "err" });
+});
+
+test.each([
+  ["command", () => sandbox().exec("#".repeat(2_000_000))],
+  ["environment", () => sandbox().exec(["true"], { env: { A: "é".repeat(600_000) } })],
+  ["path", () => sandbox().readFile("a".repeat(2_000_000))],
+])("an oversized %s fails only its own operation", async (_, use) => {
+  await expect(use()).rejects.toMatchObject({ reason: "Invalid", message: expect.stringContaining("1048576") });
+  expect(await after(10, sandbox().exec(shell({ durationMs: 1 })))).toMatchObject({ exitCode: 0 });
+  expect(tries).toBe(1);
+});
+
+const chatty = shell({
+  durationMs: 100,
+  output: Array.from({ length: 100 }, (_, n) => ({ atMs: n, data: `${n}`.padEnd(10_000) })),
+});
+
+test("a background command whose output nobody reads keeps running, and its latest output is kept", async () => {
+  const command = sandbox().spawn(chatty, { background: true });
+  expect(await after(1000, command.result)).toEqual({ exitCode: 0 });
+  const pieces = await Array.fromAsync(command.output);
+  expect(pieces.map(({ afterGap }) => afterGap === true).lastIndexOf(true)).toBe(0);
+  expect(Buffer.concat(pieces.map(({ data }) => data)).toString()).toMatch(/ 90 .* 99 +$/);
+});
+
+test("a background command keeps running after its reader leaves", async () => {
+  const command = sandbox().spawn(chatty, { background: true });
+  const readFirst = async () => {
+    for await (const { data } of command.output) return data.toString().trim();
+    return undefined;
+  };
+  expect(await after(1, readFirst())).toBe("0");
+  expect(await after(1000, command.result)).toEqual({ exitCode: 0 });
+});
+
+test("a slow reader of a background command loses nothing", async () => {
+  const command = sandbox().spawn(chatty, { background: true });
+  const read = Array.fromAsync(command.output, ({ data }) => sleep(stage.clock, 20).then(() => data));
+  expect(
+    await after(
+      10_000,
+      read.then((pieces) => Buffer.concat(pieces).byteLength),
+    ),
+  ).toBe(1_000_000);
+});
+
+test("the shell option runs a command string in that shell, and is rejected for an argument list", async () => {
+  const script = shell({ durationMs: 1 });
+  await after(10, sandbox().exec(script, { shell: "zsh" }));
+  expect(stage.started).toMatchObject([{ args: ["zsh", "-c", script] }]);
+  await expect(sandbox().exec(["true"], { shell: "zsh" })).rejects.toThrow("only to a command string");
+});

@@ -1,0 +1,77 @@
+import type { Run } from "#api/kinds/run.ts";
+import { runs } from "#api/resources.ts";
+import { isTerminal } from "#api/runs.ts";
+import { sessionPath, sessionProtocol } from "#api/session-api.ts";
+import { isNotFound } from "#kube/transport.ts";
+import { watchObject } from "#kube/watch-object.ts";
+import type { Handle } from "#sdk/cluster/handle.ts";
+import type { Place } from "#sdk/context.ts";
+import { drainRun } from "#sdk/runs/runs.ts";
+import { ConnectedSession } from "./connected.ts";
+import { SessionLine } from "./connection.ts";
+import { SessionEndedError } from "./errors.ts";
+import type { SessionStatus } from "./opening.ts";
+import type { Sandbox } from "./sandbox.ts";
+
+/** A session that is reached through the API server. */
+export interface Session extends Sandbox {
+  /** Its Run: how it stands, its end, and the artifacts that it left. */
+  readonly run: Handle<Run>;
+}
+
+/** Waits until a session takes connections. @throws SessionEndedError when it never will */
+export async function whenReady(
+  name: string,
+  place: Place,
+  signal?: AbortSignal,
+  onStatus?: (status: SessionStatus) => void,
+): Promise<Run> {
+  const until = ({ spec, status }: Run) => {
+    if (spec.mode?.session === undefined) throw new SessionEndedError(`Run "${name}" is not a session`);
+    return status?.phase === "Ready" || isTerminal(status?.phase);
+  };
+  const run = await watchObject(
+    runs,
+    { name, namespace: place.namespace },
+    { until, onChange: ({ status }) => onStatus?.(status ?? {}), ...(signal && { signal }) },
+    place,
+  );
+  if (run === undefined) throw signal?.reason;
+  if (run.status?.phase !== "Ready") throw new SessionEndedError(whyEnded(run));
+  return run;
+}
+
+function whyEnded({ metadata, status }: Run): string {
+  const { phase = "Pending", reason, message } = status ?? {};
+  return `session ${metadata.name} is ${[phase, reason, message].filter(Boolean).join(": ")}`;
+}
+
+/** Connects to a session that is Ready. @throws StatusError for a refusal, SessionEndedError */
+export async function joinSession(run: Handle<Run>, place: Place, signal?: AbortSignal): Promise<Session> {
+  const { clock, random } = place;
+  const line = new SessionLine({
+    clock,
+    random,
+    open(signal) {
+      const { transport } = place.client;
+      if (transport.openSocket === undefined) throw new TypeError("this transport opens no sockets");
+      return transport.openSocket({
+        path: sessionPath(place.namespace, run.name),
+        protocols: [sessionProtocol],
+        signal,
+      });
+    },
+    async whyOver() {
+      const now = await run.get();
+      return now.status?.phase === "Ready" || now.status?.phase === "Finalizing" ? undefined : whyEnded(now);
+    },
+  });
+  await line.whenConnected(signal).catch((error: unknown) => {
+    // Of a group that nobody serves the API server says no more than that it was not found.
+    if (!isNotFound(error) || error.status.details?.name !== undefined) throw error;
+    throw new SessionEndedError(
+      "the cluster does not serve the Session API; install its chart with runExtensionAPI.enabled=true",
+    );
+  });
+  return Object.assign(new ConnectedSession(line, random, () => drainRun(run.name, place)), { run });
+}

@@ -1,0 +1,54 @@
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { Place } from "#sdk/context.ts";
+import { readFamily } from "./family.ts";
+import { type StepRun, stepRuns } from "./step-runs.ts";
+import { StepStreams } from "./step-streams.ts";
+import { type WholeRun, watchWorkflowRun } from "./watch-run.ts";
+
+export interface FollowSteps {
+  /** Steps that have begun before. */
+  readonly begun: readonly StepRun[];
+  /** Reads the output of a step to its end. Called once for each, for several at a time. */
+  readonly show: (step: StepRun) => Promise<void>;
+  /** Only this attempt of the jobs. */
+  readonly attempt?: number | undefined;
+  /** Called when everything that earlier attempts have printed was shown. */
+  readonly onCaughtUp?: () => void;
+  /** Called after each change of the run or of one below it. */
+  readonly onChange?: (now: WholeRun) => void;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Shows the output of the steps of a WorkflowRun as they begin, in each job after that of its earlier attempts, until it has ended and
+ * everything was shown.
+ *
+ * @returns how it has ended; undefined when the signal was aborted before
+ * @throws DeletedError when the run is deleted
+ */
+export async function followSteps(
+  run: WorkflowRun,
+  { begun, show, attempt, onCaughtUp, onChange, signal }: FollowSteps,
+  place: Place,
+): Promise<WholeRun | undefined> {
+  const streams = new StepStreams(show, place);
+  const caughtUp = streams.earlier(begun).then(onCaughtUp);
+  const see = (now: WholeRun) => {
+    streams.current(now.run, now.used, attempt);
+    onChange?.(now);
+  };
+  try {
+    const ended = await watchWorkflowRun(run, { onChange: see, signal }, place);
+    await caughtUp;
+    if (ended !== undefined) {
+      // An attempt may have come and gone between two sights.
+      const { steps } = stepRuns(ended.run, await readFamily(ended.run, place));
+      await streams.earlier(steps.filter((step) => attempt === undefined || step.attempt === attempt));
+      see(ended);
+    }
+    await streams.ended();
+    return ended;
+  } finally {
+    streams.stop();
+  }
+}

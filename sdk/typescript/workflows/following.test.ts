@@ -1,0 +1,61 @@
+import { beforeEach, expect, test } from "vitest";
+import { workflows } from "#api/resources.ts";
+import { seededRandom } from "#kube/testing/seeded-random.ts";
+import type { Place } from "#sdk/context.ts";
+import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { hasEarlierAttempts } from "./step-runs.ts";
+import { StepStreams } from "./step-streams.ts";
+import { readUsedRuns, UsedRunsWatch } from "./used-runs-watch.ts";
+
+let world: ActionWorld;
+let place: Place;
+let watch: UsedRunsWatch;
+beforeEach(async () => {
+  world = await new ActionWorld().start();
+  place = { client: world.plane.client, clock: world.plane.clock, random: seededRandom(1), namespace };
+  watch = new UsedRunsWatch(place, () => {});
+  const jobs = { a: job(["one", "two"]), b: job(["one"]) };
+  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs } });
+  await world.plane.create(workflows, {
+    metadata: { name: "middle", namespace },
+    spec: { jobs: { deep: { uses: "inner" } } },
+  });
+  await world.run("ci", { call: { uses: "middle" }, own: job(["one", "two"]) });
+  watch.see(await world.target("ci"));
+  await world.plane.elapse(5000);
+  return () => {
+    watch.stop();
+    world.stop();
+  };
+});
+
+test("the runs below a run are watched as they are read, on every level", async () => {
+  expect(watch.runs().size).toBe(2);
+  expect(watch.runs()).toEqual(await readUsedRuns(await world.target("ci"), place));
+});
+
+test("jobs are shown beside each other, also those of used Workflows; the steps of one job one after the other", async () => {
+  await world.finish("ci", "own", "one");
+  await world.plane.elapse(5000);
+  const shown: string[] = [];
+  const logs = Promise.withResolvers<void>();
+  const streams = new StepStreams(({ path }) => {
+    shown.push(path.join("/"));
+    return logs.promise;
+  }, place);
+  streams.current(await world.target("ci"), watch.runs());
+  expect(shown.splice(0).sort()).toEqual(["call/deep/a/one", "call/deep/b/one", "own/one"]);
+  logs.resolve();
+  await streams.ended();
+  expect(shown).toEqual(["own/two"]);
+});
+
+test.each([
+  [{}, false],
+  [{ attempt: 2 }, true],
+  [{ attempts: [] }, true],
+  [{ former: [] }, true],
+])("a job with %j has earlier attempts: %s", async (more, has) => {
+  const jobs = { a: { phase: "Running" as const }, b: { phase: "Running" as const, ...more } };
+  expect(hasEarlierAttempts({ ...(await world.target("ci")), status: { phase: "Running", jobs } })).toBe(has);
+});

@@ -1,0 +1,50 @@
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { createInformer } from "#kube/informer.ts";
+import type { Logger } from "#kube/ports.ts";
+import type { Place } from "#sdk/context.ts";
+
+/** A step that waits for a Resume. */
+export interface Gate {
+  readonly run: WorkflowRun;
+  readonly job: string;
+  readonly step: string;
+  readonly message: string;
+}
+
+/**
+ * Tells once of each gate in the cluster when it begins to wait, until the signal is aborted.
+ *
+ * @param onGate its second argument is aborted when that gate waits no longer
+ */
+export function watchGates(
+  onGate: (gate: Gate, over: AbortSignal) => void,
+  deps: Omit<Place, "namespace"> & { readonly logger: Logger },
+  signal: AbortSignal,
+): void {
+  const informer = createInformer(deps.client, workflowRuns, deps);
+  const told = new Map<string, AbortController>();
+  informer.onChange((old, next) => {
+    const waiting = gatesOf(next);
+    for (const key of gatesOf(old).keys()) if (!waiting.has(key)) told.get(key)?.abort();
+    for (const [key, gate] of waiting) {
+      if (told.has(key)) continue;
+      const over = new AbortController();
+      told.set(key, over);
+      onGate(gate, over.signal);
+    }
+  });
+  informer.start(signal);
+}
+
+/** Those that wait, by what tells each from all others. */
+function gatesOf(run: WorkflowRun | undefined): Map<string, Gate> {
+  const all = Object.entries(run?.status?.jobs ?? {}).flatMap(([job, { steps = [], attempt }]) =>
+    steps.flatMap(({ name: step, phase, message = "" }) =>
+      run && phase === "Suspended"
+        ? [[`${run.metadata.uid}/${job}/${attempt}/${step}`, { run, job, step, message }] as const]
+        : [],
+    ),
+  );
+  return new Map(all);
+}

@@ -1,0 +1,31 @@
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import type { Unnamed } from "#api/meta.ts";
+import { workflowRuns, workflows } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
+import type { Executed } from "#sdk/cluster/handle.ts";
+import type { Place } from "#sdk/context.ts";
+import { stopWorkflowRun } from "./action-request.ts";
+import { readWorkflowLog } from "./log.ts";
+
+/** WorkflowRuns, as handles treat them. */
+export const executedWorkflowRun: Executed<WorkflowRun> = {
+  resource: workflowRuns,
+  hasEnded: ({ status }) => hasEnded(status?.phase),
+  artifacts: artifactsOfWorkflowRun,
+  logs: readWorkflowLog,
+  cancel: stopWorkflowRun,
+};
+
+/**
+ * Creates a WorkflowRun in the namespace of the place. A field that the API does not know is an error.
+ *
+ * @throws StatusError 404 about the Workflow when there is none of that name: its run would only fail
+ */
+export async function createWorkflowRun(run: Unnamed<WorkflowRun>, { client, namespace }: Place): Promise<WorkflowRun> {
+  const name = run.spec.workflowRef?.name;
+  if (name !== undefined) await client.of(workflows).get({ name, namespace });
+  return client
+    .of(workflowRuns)
+    .create({ ...run, metadata: { ...run.metadata, namespace } }, { fieldValidation: "Strict" });
+}

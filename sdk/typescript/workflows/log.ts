@@ -1,0 +1,65 @@
+import { once, setMaxListeners } from "node:events";
+import { PassThrough } from "node:stream";
+import { workflowRuns } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { isNotFound, StatusError } from "#kube/transport.ts";
+import type { LogOptions, OutputItem } from "#sdk/cluster/handle.ts";
+import type { Place } from "#sdk/context.ts";
+import { readRunLog } from "#sdk/runs/handle.ts";
+import { readFamily } from "./family.ts";
+import { followSteps } from "./follow-steps.ts";
+import { type StepRun, stepRuns } from "./step-runs.ts";
+
+/**
+ * What the steps of a WorkflowRun print: while it goes on as it comes, afterwards one step after the other.
+ *
+ * @throws DeletedError when the run is deleted; StatusError when there is none
+ */
+export async function* readWorkflowLog(
+  name: string,
+  place: Place,
+  { follow = true, signal }: LogOptions = {},
+): AsyncGenerator<OutputItem> {
+  const { client, namespace } = place;
+  const run = await client.of(workflowRuns).get({ name, namespace }, signal);
+  const { steps: begun } = stepRuns(run, await readFamily(run, place));
+  if (!follow || hasEnded(run.status?.phase)) {
+    for (const step of begun) yield* readStepLog(step, place, { follow: false, signal });
+    return;
+  }
+  const leaving = new AbortController();
+  const ending = AbortSignal.any([leaving.signal, ...(signal === undefined ? [] : [signal])]);
+  // Of many steps that print at a time each waits for the reader.
+  const merged = new PassThrough({ objectMode: true });
+  setMaxListeners(0, merged, ending);
+  const show = async (step: StepRun) => {
+    for await (const item of readStepLog(step, place, { follow: !step.earlier, signal: ending })) {
+      if (!merged.write(item)) await once(merged, "drain", { signal: ending });
+    }
+  };
+  followSteps(run, { begun, show, signal: ending }, place).then(
+    () => merged.end(),
+    (error: Error) => (ending.aborted ? merged.end() : merged.destroy(error)),
+  );
+  try {
+    yield* merged as AsyncIterable<OutputItem>;
+  } finally {
+    leaving.abort();
+  }
+}
+
+/** A log that cannot be read is told in its place: the others are there. */
+async function* readStepLog(
+  { runName, path, attempt, unconfirmed }: StepRun,
+  place: Place,
+  options: LogOptions,
+): AsyncGenerator<OutputItem> {
+  try {
+    for await (const item of readRunLog(runName, place, options)) yield { ...item, step: path };
+  } catch (error) {
+    if (options.signal?.aborted || (unconfirmed && isNotFound(error))) return;
+    if (!(error instanceof StatusError)) throw error;
+    const time = new Date(place.clock.now()).toISOString();
+    yield { step: path, attempt, time, stream: "system", message: `the output cannot be read: ${error.message}` };
+  }
+}

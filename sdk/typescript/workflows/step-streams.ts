@@ -1,0 +1,89 @@
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { runs } from "#api/resources.ts";
+import type { Place } from "#sdk/context.ts";
+import { type StepRun, stepRuns } from "./step-runs.ts";
+import type { UsedRuns } from "./used-runs.ts";
+
+/** The same for steps that run one after the other: those of a job, or of one job in the Workflow that it uses. */
+const chainOf = ({ job, path }: StepRun): string => [job, ...path.slice(1, -1)].join("/");
+
+/** Shows the output of the steps of a WorkflowRun while it goes on: of each Run once, and of a job what came earlier first. */
+export class StepStreams {
+  readonly #show: (step: StepRun) => Promise<void>;
+  /** By the name of the Run. */
+  readonly #shown = new Map<string, Promise<void>>();
+  /** What is shown of a job before its current attempt. */
+  readonly #before = new Map<string, Promise<void>>();
+  /** By chain: the Run that is still to be created, and what was opened last. */
+  readonly #awaited = new Map<string, { readonly step: StepRun; readonly watching: AbortController }>();
+  readonly #last = new Map<string, Promise<void>>();
+  readonly #place: Place;
+
+  constructor(show: (step: StepRun) => Promise<void>, place: Place) {
+    this.#show = show;
+    this.#place = place;
+  }
+
+  /** Shows what earlier attempts have printed, of each job in order. @returns when that is done */
+  async earlier(steps: readonly StepRun[]): Promise<void> {
+    for (const step of steps) {
+      if (!step.earlier || this.#shown.has(step.runName)) continue;
+      const next = this.#after(step);
+      this.#before.set(step.job, next);
+      this.#shown.set(step.runName, next);
+    }
+    await Promise.all(this.#before.values());
+  }
+
+  /** Opens the logs of the steps that have begun since the last call. */
+  current(run: WorkflowRun, used: UsedRuns, attempt?: number): void {
+    for (const step of stepRuns(run, { runs: [], workflowRuns: [...used.values()] }).steps) {
+      if (step.earlier || this.#shown.has(step.runName)) continue;
+      if (attempt !== undefined && step.attempt !== attempt) continue;
+      const awaited = this.#awaited.get(chainOf(step))?.step;
+      // It came and went before its watch has told.
+      if (awaited !== undefined && awaited.runName !== step.runName) this.#open(awaited);
+      if (!step.unconfirmed) this.#open(step);
+      // Where the watch fails or is not allowed, the status tells of the Run a second later.
+      else if (awaited?.runName !== step.runName) this.#openWhenCreated(step).catch(() => {});
+    }
+  }
+
+  /** Waits for no further Run. */
+  stop(): void {
+    for (const { watching } of this.#awaited.values()) watching.abort();
+  }
+
+  /** Resolves when everything that was printed has been shown. */
+  async ended(): Promise<void> {
+    await Promise.all(this.#shown.values());
+  }
+
+  async #openWhenCreated(step: StepRun): Promise<void> {
+    const { client, namespace } = this.#place;
+    const watching = new AbortController();
+    this.#awaited.set(chainOf(step), { step, watching });
+    const options = {
+      namespace,
+      fieldSelector: `metadata.name=${step.runName}`,
+      resourceVersion: "0",
+      signal: watching.signal,
+    };
+    for await (const { type } of await client.of(runs).watch(options)) if (type === "ADDED") return this.#open(step);
+  }
+
+  #open(step: StepRun): void {
+    if (this.#shown.has(step.runName)) return;
+    const chain = chainOf(step);
+    this.#awaited.get(chain)?.watching.abort();
+    this.#awaited.delete(chain);
+    const next = this.#last.get(chain)?.then(() => this.#after(step)) ?? this.#after(step);
+    this.#last.set(chain, next);
+    this.#shown.set(step.runName, next);
+  }
+
+  #after(step: StepRun): Promise<void> {
+    const before = this.#before.get(step.job);
+    return before === undefined ? this.#show(step) : before.then(() => this.#show(step));
+  }
+}

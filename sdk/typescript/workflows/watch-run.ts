@@ -1,0 +1,46 @@
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { watchObject } from "#kube/watch-object.ts";
+import type { Place } from "#sdk/context.ts";
+import type { UsedRuns } from "./used-runs.ts";
+import { readUsedRuns, UsedRunsWatch } from "./used-runs-watch.ts";
+
+/** A WorkflowRun with the runs that its jobs, and theirs, are. */
+export interface WholeRun {
+  readonly run: WorkflowRun;
+  readonly used: UsedRuns;
+}
+
+export interface WatchRunOptions {
+  /** Called after each change of the run or of one below it. */
+  readonly onChange: (now: WholeRun) => void;
+  /** Ends the watching, not the run. */
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Follows a WorkflowRun and those below it until it has ended.
+ *
+ * @returns how it has ended; undefined when the signal was aborted before
+ * @throws DeletedError when the run is deleted
+ */
+export async function watchWorkflowRun(
+  first: WorkflowRun,
+  { onChange, signal }: WatchRunOptions,
+  place: Place,
+): Promise<WholeRun | undefined> {
+  const { name, namespace } = first.metadata;
+  let latest = first;
+  const below = new UsedRunsWatch(place, () => onChange({ run: latest, used: below.runs() }));
+  const see = (next: WorkflowRun) => {
+    latest = next;
+    below.see(next);
+    onChange({ run: next, used: below.runs() });
+  };
+  const until = ({ status }: WorkflowRun) => hasEnded(status?.phase);
+  const watching = watchObject(workflowRuns, { name, namespace }, { until, onChange: see, signal }, place);
+  const run = await watching.finally(() => below.stop());
+  // The watches of those below may have been behind.
+  return run && { run, used: await readUsedRuns(run, place) };
+}
