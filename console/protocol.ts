@@ -43,7 +43,7 @@ export type Ask =
   | { readonly id: number; readonly end: true };
 
 /** To the page: what changed, together. */
-export interface Told<T extends KubeObject = KubeObject> {
+export interface ServerMessage<T extends KubeObject = KubeObject> {
   readonly id: number;
   /** Objects that are new or changed. */
   readonly set?: readonly T[];
@@ -123,7 +123,7 @@ export interface PlannedStep {
 }
 
 /** What whoever looks may create in a namespace; answer of `GET /api/rights/NAMESPACE`. */
-export interface Rights {
+export interface Permissions {
   /** WorkflowActions. */
   readonly act: boolean;
   /** WorkflowRuns. */

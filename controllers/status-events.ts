@@ -10,18 +10,18 @@ import type { Recorder } from "#kube/ports.ts";
 import type { ResourceType } from "#kube/resource.ts";
 
 /** What a change of status says that people should hear of as a Warning Event; undefined on the happy path. */
-export interface Trouble {
+export interface StatusWarning {
   readonly reason: string;
   readonly message: string;
 }
 
 /** An Event. */
-export interface Said extends Trouble {
+export interface StatusEvent extends StatusWarning {
   readonly type: "Normal" | "Warning";
 }
 
 /** A Run was taken from its Pod, or ended because its Pod or its Runtime went. */
-export function runTrouble(old: RunStatus | undefined, status: RunStatus): Trouble | undefined {
+export function runTrouble(old: RunStatus | undefined, status: RunStatus): StatusWarning | undefined {
   if (status.phase === old?.phase || old?.phase === undefined) return undefined;
   if (status.reason !== undefined && status.phase !== "Pending") {
     return { reason: status.reason, message: status.message ?? `the Run is ${status.phase}` };
@@ -40,7 +40,7 @@ export function runTrouble(old: RunStatus | undefined, status: RunStatus): Troub
 export function workspaceTrouble(
   old: PersistentWorkspaceStatus | undefined,
   status: PersistentWorkspaceStatus,
-): Trouble | undefined {
+): StatusWarning | undefined {
   if (status.phase !== "Lost" || old?.phase === "Lost") return undefined;
   const bound = findCondition(status.conditions as readonly Condition[] | undefined, "Bound");
   return {
@@ -53,7 +53,7 @@ export function workspaceTrouble(
 const asked: ReadonlySet<string | undefined> = new Set(["Stopped", "Terminated"]);
 
 /** What is said of a workflow when it ends: one Event, whose reason is how. */
-export function workflowEnd(old: WorkflowRunStatus | undefined, status: WorkflowRunStatus): Said | undefined {
+export function workflowEnd(old: WorkflowRunStatus | undefined, status: WorkflowRunStatus): StatusEvent | undefined {
   if (!hasEnded(status.phase) || old?.phase === status.phase) return undefined;
   if (status.phase === "Succeeded") return { type: "Normal", reason: "RunCompleted", message: "all jobs ended well" };
   const type = asked.has(status.reason) ? "Normal" : "Warning";
@@ -61,7 +61,7 @@ export function workflowEnd(old: WorkflowRunStatus | undefined, status: Workflow
 }
 
 /** What is said of a workflow when gates begin to wait for somebody: one Event for all, since its phase does not tell. */
-export function gatesWait(old: WorkflowRunStatus | undefined, status: WorkflowRunStatus): Said | undefined {
+export function gatesWait(old: WorkflowRunStatus | undefined, status: WorkflowRunStatus): StatusEvent | undefined {
   const before = new Set(waitingGates(old).map(({ name }) => name));
   const fresh = waitingGates(status).filter(({ name }) => !before.has(name));
   const [first] = fresh;
@@ -84,7 +84,7 @@ export function tellTrouble<T extends KubeObject>(
   recorder: Recorder | undefined,
   resource: ResourceType<T>,
   object: T,
-  trouble: Trouble | undefined,
+  trouble: StatusWarning | undefined,
 ): void {
   if (trouble !== undefined) tell(recorder, resource, object, { type: "Warning", ...trouble });
 }
@@ -94,7 +94,7 @@ export function tell<T extends KubeObject>(
   recorder: Recorder | undefined,
   resource: ResourceType<T>,
   { metadata: { name, namespace, uid } }: T,
-  { type, reason, message }: Said,
+  { type, reason, message }: StatusEvent,
 ): void {
   const about = { apiVersion: apiVersionOf(resource), kind: resource.kind, name };
   const place = { ...(namespace === undefined ? {} : { namespace }), ...(uid === undefined ? {} : { uid }) };

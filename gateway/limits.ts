@@ -1,7 +1,7 @@
 import type { Cancel } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { announcedBytes, type BodyHeaders, BodyRoom } from "#process/byte-budget.ts";
-import { Seats } from "#process/connection-limiter.ts";
+import { announcedBytes, type BodyHeaders, ByteBudget } from "#process/byte-budget.ts";
+import { ConnectionLimiter } from "#process/connection-limiter.ts";
 
 /** The limits of one replica. One user can use at most half of `requests` and of `allBodiesBytes`. */
 export interface GatewayLimits {
@@ -25,14 +25,14 @@ export const defaultLimits: GatewayLimits = {
 /** Divides the request slots and the memory for request bodies among authenticated users. */
 export class RequestLimiter {
   readonly #limits: GatewayLimits;
-  readonly #slots: Seats;
-  readonly #bodies: BodyRoom;
-  readonly #bodiesByUser = new Map<string, BodyRoom>();
+  readonly #slots: ConnectionLimiter;
+  readonly #bodies: ByteBudget;
+  readonly #bodiesByUser = new Map<string, ByteBudget>();
 
   constructor(limits: GatewayLimits) {
     this.#limits = limits;
-    this.#slots = new Seats("requests", limits.requests, Math.ceil(limits.requests / 2));
-    this.#bodies = new BodyRoom(limits.allBodiesBytes);
+    this.#slots = new ConnectionLimiter("requests", limits.requests, Math.ceil(limits.requests / 2));
+    this.#bodies = new ByteBudget(limits.allBodiesBytes);
   }
 
   get requests(): number {
@@ -48,7 +48,7 @@ export class RequestLimiter {
     const releaseSlot = this.#slots.take(user);
     const bytes = announcedBytes(headers, this.#limits.bodyBytes);
     if (bytes === 0) return releaseSlot;
-    const budget = this.#bodiesByUser.get(user) ?? new BodyRoom(this.#limits.allBodiesBytes / 2);
+    const budget = this.#bodiesByUser.get(user) ?? new ByteBudget(this.#limits.allBodiesBytes / 2);
     this.#bodiesByUser.set(user, budget);
     const [ofUser, ofAll] = [budget.open(), this.#bodies.open()];
     const release = () => {

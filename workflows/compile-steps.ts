@@ -18,7 +18,7 @@ import type { Uses } from "./uses.ts";
 export const maxSteps = boundOf(JobSpec.properties.steps);
 
 /** What the steps of a job or an Action stand in. */
-export interface Surroundings {
+export interface StepListScope {
   /** Path of the job or of the spec of the Action. */
   readonly path: string;
   /** Language of the Runtime's scripts, as far as it is known. */
@@ -30,7 +30,7 @@ export interface Surroundings {
 /** Compiles the steps without their artifacts. */
 export function* compileSteps(
   specs: readonly PlainStep[],
-  around: Surroundings,
+  around: StepListScope,
 ): Work<{ steps: StepPlan[]; errors: FieldError[] }> {
   const path = under(around.path, "steps");
   if (specs.length === 0 || specs.length > maxSteps) {

@@ -12,12 +12,12 @@ import { kindCalled } from "./object-name.ts";
 import type { Session } from "./session.ts";
 
 /** What the error is for, and where. */
-export type Place = Pick<Session, "client" | "server" | "namespace">;
+export type ErrorContext = Pick<Session, "client" | "server" | "namespace">;
 
 /**
  * An answer of the cluster as one line and the next step. Anything that is none stays what it is.
  */
-export async function clusterError(error: unknown, place: Place): Promise<unknown> {
+export async function clusterError(error: unknown, place: ErrorContext): Promise<unknown> {
   if (error instanceof SessionOpenTimeoutError) {
     const advice = "Close a session (see `krt session list`), add replicas to the Runtime, or raise --open-timeout.";
     return refusal(error.message, error, exitCodes.timeout, advice);
@@ -97,7 +97,7 @@ function forbidden(error: StatusError): CliError {
   );
 }
 
-async function notFound(error: StatusError, place: Place): Promise<CliError> {
+async function notFound(error: StatusError, place: ErrorContext): Promise<CliError> {
   const { name, kind: plural, group } = error.status.details ?? {};
   if (name === undefined || name === "" || plural === undefined) {
     return refusal(
@@ -120,7 +120,7 @@ async function notFound(error: StatusError, place: Place): Promise<CliError> {
   );
 }
 
-function taken(error: StatusError, { namespace }: Place): CliError {
+function taken(error: StatusError, { namespace }: ErrorContext): CliError {
   const { name = "", kind: plural = "" } = error.status.details ?? {};
   const what = ownResources.find((one) => typeof one === "object" && one.plural === plural)?.kind ?? plural;
   const advice = "Choose another name, or leave it out: then the server makes one up.";
@@ -139,7 +139,7 @@ const lists: Readonly<Record<string, string>> = {
 export async function nameAdvice(
   resource: ResourceType<KubeObject>,
   name: string,
-  { client, namespace }: Place,
+  { client, namespace }: ErrorContext,
 ): Promise<string> {
   const { kind, plural } = resource;
   // As in `kubectl get runs`.
@@ -184,7 +184,7 @@ const namesakes: Readonly<Record<string, readonly (readonly [ResourceType<KubeOb
 async function namesake(
   { kind }: ResourceType<KubeObject>,
   text: string,
-  { client, namespace }: Pick<Place, "client" | "namespace">,
+  { client, namespace }: Pick<ErrorContext, "client" | "namespace">,
 ): Promise<string | undefined> {
   const name = text.slice(text.indexOf("/") + 1);
   for (const [resource, advice] of namesakes[kind] ?? []) {
@@ -195,7 +195,7 @@ async function namesake(
 }
 
 /** The error for a namespace that does not exist; undefined when it does, or nobody may know. */
-export async function namespaceProblem(place: Place): Promise<CliError | undefined> {
+export async function namespaceProblem(place: ErrorContext): Promise<CliError | undefined> {
   try {
     await place.client.of(namespaces).get({ name: place.namespace });
     return undefined;
@@ -204,7 +204,7 @@ export async function namespaceProblem(place: Place): Promise<CliError | undefin
   }
 }
 
-async function missingNamespace(name: string, { client }: Place, cause: Error): Promise<CliError> {
+async function missingNamespace(name: string, { client }: ErrorContext, cause: Error): Promise<CliError> {
   let advice = `Create it with kubectl create namespace ${name}, or choose another one with -n.`;
   try {
     const { items } = await client.of(namespaces).list({ limit: 500 });

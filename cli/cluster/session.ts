@@ -1,5 +1,5 @@
 import type { Connection } from "#sdk/cluster/connection.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { printable } from "#sdk/text.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
@@ -7,7 +7,7 @@ import { clusterError } from "./errors.ts";
 import type { ClusterFlags } from "./options.ts";
 
 /** One command's talk with a cluster. */
-export interface Session extends Place, Pick<Connection, "gateway"> {
+export interface Session extends ClientContext, Pick<Connection, "gateway"> {
   readonly server: string;
   readonly env: Environment;
 }

@@ -1,5 +1,5 @@
 import type { ObjectMeta } from "#api/meta.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 
 export interface Finding {
   readonly level: "ok" | "warning" | "BROKEN" | "unknown";
@@ -15,7 +15,7 @@ export const broken = (text: string, advice: string): Finding => ({ level: "BROK
 /** The findings, or that there are none. */
 export const orFine = (findings: readonly Finding[], text: string) => (findings.length > 0 ? findings : [fine(text)]);
 
-export interface Patient extends Place {
+export interface Patient extends ClientContext {
   /** Of krt. */
   readonly version: string;
   /** The namespace whose Runtimes are looked at; undefined: all. */

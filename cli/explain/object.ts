@@ -4,7 +4,7 @@ import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { renderTree } from "#sdk/workflows/tree.ts";
 import { kindCalled } from "../cluster/object-name.ts";
 import { CliError } from "../errors.ts";
@@ -31,7 +31,11 @@ export function explainedKind(word: string): ResourceType<Explained> {
 }
 
 /** An object, then what it waits for, down to the Runtime, then its chart. */
-export async function objectLines(resource: ResourceType<Explained>, name: string, place: Place): Promise<string[]> {
+export async function objectLines(
+  resource: ResourceType<Explained>,
+  name: string,
+  place: ClientContext,
+): Promise<string[]> {
   const { client, namespace, clock } = place;
   const object = await client.of(resource).get({ namespace, name });
   const tree =
@@ -47,7 +51,7 @@ export async function objectLines(resource: ResourceType<Explained>, name: strin
 }
 
 /** A paragraph for each object that this one waits for. What is not there, or may not be read, is left out. */
-async function causes(kind: string, object: Explained, place: Place): Promise<string[]> {
+async function causes(kind: string, object: Explained, place: ClientContext): Promise<string[]> {
   const { client, namespace, clock } = place;
   const told = async (of: string, found: Promise<readonly Explained[]>) => {
     const all = await found.catch((error: unknown) =>

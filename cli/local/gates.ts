@@ -10,7 +10,7 @@ import { plainJobs } from "#workflows/plain/jobs.ts";
 import type { Environment } from "../environment.ts";
 import type { Display } from "../progress/display.ts";
 
-interface Around {
+interface GatePromptDeps {
   readonly cluster: Pick<Cluster, "client" | "kubeconfig">;
   readonly display: Display;
   readonly env: Environment;
@@ -18,7 +18,7 @@ interface Around {
 }
 
 /** Asks about one gate after the other until the signal is aborted. A question goes away when its gate waits no longer. */
-export function answerGates(around: Around, signal: AbortSignal): void {
+export function answerGates(around: GatePromptDeps, signal: AbortSignal): void {
   const { cluster, display, env, logger } = around;
   let turn = Promise.resolve();
   const ask = (gate: Gate, over: AbortSignal) => {
@@ -29,7 +29,7 @@ export function answerGates(around: Around, signal: AbortSignal): void {
   watchGates(ask, { client: cluster.client, clock: env.clock, random: env.random, logger }, signal);
 }
 
-async function answer(gate: Gate, around: Around, signal: AbortSignal): Promise<void> {
+async function answer(gate: Gate, around: GatePromptDeps, signal: AbortSignal): Promise<void> {
   const { cluster, display, env } = around;
   const { name, namespace = "" } = gate.run.metadata;
   while (!signal.aborted) {
@@ -56,7 +56,7 @@ async function answer(gate: Gate, around: Around, signal: AbortSignal): Promise<
 
 async function question(
   { run, job, step, message }: Gate,
-  { cluster, env }: Around,
+  { cluster, env }: GatePromptDeps,
   signal: AbortSignal,
 ): Promise<Pick<ActionRequest, "action" | "parameters"> | undefined> {
   const nodeFieldSelector = `name=${job}/${step}`;

@@ -2,7 +2,7 @@ import { entries, member } from "./members.ts";
 import { nameOfType, notText, type WrongType } from "./wrong-type.ts";
 
 /** What is wrong with a field of the metadata. */
-export interface MetadataFault extends WrongType {
+export interface MetadataProblem extends WrongType {
   readonly path: string;
 }
 
@@ -23,14 +23,14 @@ export const isNothing = (value: unknown): boolean => value === undefined || val
 export function metadataFault(
   metadata: unknown,
   written: (path: string) => string | undefined,
-): MetadataFault | undefined {
-  const noMap = (path: string, value: unknown): MetadataFault | undefined =>
+): MetadataProblem | undefined {
+  const noMap = (path: string, value: unknown): MetadataProblem | undefined =>
     isNothing(value) || (typeof value === "object" && !Array.isArray(value))
       ? undefined
       : { path, message: `must be a map, and is ${nameOfType(value)}` };
   const wrong = noMap("metadata", metadata);
   if (wrong !== undefined) return { ...wrong, advice: "Write name below it." };
-  const noText = (path: string, value: unknown): MetadataFault | undefined =>
+  const noText = (path: string, value: unknown): MetadataProblem | undefined =>
     typeof value === "string" || isNothing(value) ? undefined : { path, ...notText(value, written(path)) };
   for (const key of ["name", "generateName", "namespace"]) {
     const fault = noText(`metadata.${key}`, member(metadata, key));

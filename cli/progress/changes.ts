@@ -82,28 +82,28 @@ function* runFacts(run: Run): Iterable<[string, Fact]> {
   yield fact(`${metadata.uid}`, metadata.name, status);
 }
 
-type Told = Pick<
+type ReportedStatus = Pick<
   JobStatus & StepStatus & NonNullable<Run["status"]>,
   "reason" | "message" | "attempt" | "startTime" | "completionTime"
 > & {
   readonly phase: string;
 };
 
-function fact(key: string, label: string, told: Told): [string, Fact] {
+function fact(key: string, label: string, told: ReportedStatus): [string, Fact] {
   const { phase, attempt = 1 } = told;
   const number = attempt > 1 ? ` (attempt ${attempt})` : "";
   const line = `${label} ${phase}${number}${durationOf(told)}${whyOf(told)}`;
   return [key, { phase: `${phase} ${attempt}`, line }];
 }
 
-function durationOf({ startTime, completionTime }: Told): string {
+function durationOf({ startTime, completionTime }: ReportedStatus): string {
   const [start, end] = [parseTime(startTime), parseTime(completionTime)];
   if (start === undefined || end === undefined) return "";
   return ` ${formatDuration(Math.max(0, Math.round((end - start) / 10) * 10))}`;
 }
 
 /** Reason and the first line of the message; what runs or went well needs none. */
-function whyOf({ phase, reason, message }: Told): string {
+function whyOf({ phase, reason, message }: ReportedStatus): string {
   if (phase === "Succeeded" || phase === "Running" || (reason === undefined && message === undefined)) return "";
   const [first = ""] = (message ?? "").split("\n");
   return ` ${[reason, printable(first)].filter((part) => part !== undefined && part !== "").join(": ")}`;

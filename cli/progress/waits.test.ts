@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { aRun, at } from "../testing/objects.ts";
-import { lacksOf, Patience, waitsOf } from "./waits.ts";
+import { lacksOf, WaitTracker, waitsOf } from "./waits.ts";
 
 const runtime = (trouble?: string): Runtime => ({
   metadata: { uid: "uid", name: "bash", namespace: "default" },
@@ -53,10 +53,13 @@ test("what runs, ended, or has no reason does not wait", () => {
 });
 
 const waits = (name: string, reason?: string) => aRun(name, { phase: "Pending", ...(reason && { reason }) });
-const names = ({ long, nextMs }: ReturnType<Patience["judge"]>) => [long.map(({ metadata }) => metadata.name), nextMs];
+const names = ({ long, nextMs }: ReturnType<WaitTracker["judge"]>) => [
+  long.map(({ metadata }) => metadata.name),
+  nextMs,
+];
 
 test("a wait is long after five seconds, and patience says when that is", () => {
-  const patience = new Patience();
+  const patience = new WaitTracker();
   expect(names(patience.judge([waits("a")], 1000))).toEqual([[], 5000]);
   expect(names(patience.judge([waits("a", "NoReadyPods"), aRun("b", undefined)], 3000))).toEqual([[], 3000]);
   expect(names(patience.judge([waits("a", "BackingOff"), waits("b")], 6000))).toEqual([["a"], 2000]);
@@ -64,7 +67,7 @@ test("a wait is long after five seconds, and patience says when that is", () => 
 });
 
 test("a Run that was placed meanwhile begins to wait anew", () => {
-  const patience = new Patience();
+  const patience = new WaitTracker();
   patience.judge([waits("a")], 0);
   expect(names(patience.judge([aRun("a", { phase: "Running" })], 4000))).toEqual([[], undefined]);
   expect(names(patience.judge([waits("a")], 5000))).toEqual([[], 5000]);

@@ -41,7 +41,7 @@ function adviceFor(reason: string): string | undefined {
 }
 
 /** Remembers since when each Run waits, so that only the long waits are shown. */
-export class Patience {
+export class WaitTracker {
   readonly #since = new Map<string, number>();
 
   /**

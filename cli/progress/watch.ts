@@ -10,7 +10,7 @@ import { labelOf } from "./label.ts";
 import { recordText } from "./log-line.ts";
 import { Tails } from "./tails.ts";
 import { isMany, type View } from "./view.ts";
-import { Patience, waitsOf } from "./waits.ts";
+import { WaitTracker, waitsOf } from "./waits.ts";
 
 export interface WatchDeps {
   readonly client: Client;
@@ -42,7 +42,7 @@ export async function watchExecutions(created: Executions, follow: boolean, deps
   const many = isMany(created);
   const watch = new ExecutionsWatch(created, deps);
   const over = Promise.withResolvers<void>();
-  const patience = new Patience();
+  const patience = new WaitTracker();
   const tails = new Tails();
   let cancelLook: Cancel | undefined;
 

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { type Certificate, makeCertificate } from "#kube/testing/certificates.ts";
-import type { Surroundings } from "#sdk/cluster/connection.ts";
+import type { ClusterSearchContext } from "#sdk/cluster/connection.ts";
 import { systemConnect } from "./connect.ts";
 
 const authority = makeCertificate("authority");
@@ -15,7 +15,7 @@ let directory: string;
 let server: Server;
 /** The one token that is right. */
 let token: string;
-let around: Pick<Surroundings, "env" | "home" | "tokenDirectory">;
+let around: Pick<ClusterSearchContext, "env" | "home" | "tokenDirectory">;
 
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "pod-"));

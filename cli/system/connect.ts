@@ -1,12 +1,12 @@
 import { readFile } from "node:fs/promises";
 import type { KubeconfigContents } from "#kube/kubeconfig.ts";
 import {
+  type ClusterSearchContext,
   type Connection,
   contextNames,
   kubeconfigFiles,
   NoClusterError,
   openConnection,
-  type Surroundings,
   surroundings,
 } from "#sdk/cluster/connection.ts";
 import type { ConnectChoice } from "../environment.ts";
@@ -34,7 +34,7 @@ export async function systemContexts(file: string | undefined): Promise<readonly
 /** Connects as kubectl would: `--kubeconfig`, `$KUBECONFIG`, `~/.kube/config`, or the service account of a Pod. */
 export async function systemConnect(
   { file, context, onWarning }: ConnectChoice,
-  around: Partial<Surroundings> = {},
+  around: Partial<ClusterSearchContext> = {},
 ): Promise<Connection> {
   try {
     const setting = { ...here(), onWarning, ...around };

@@ -4,7 +4,7 @@ import { workflowActions, workflowRuns } from "#api/resources.ts";
 import type { Clock, Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ActionError, type ActionRequest, actionErrorStatus, performAction } from "#sdk/workflows/action-request.ts";
-import type { Refusal, Rights } from "../protocol.ts";
+import type { Permissions, Refusal } from "../protocol.ts";
 import type { CallerOf } from "./authentication.ts";
 import { mayCaller } from "./rights.ts";
 
@@ -16,7 +16,7 @@ interface Ports {
 /** What people do with WorkflowRuns, as WorkflowActions. */
 export function addActionRoutes(app: FastifyInstance, callerOf: CallerOf, { clock, random }: Ports): void {
   /** Only what the caller may do is offered. */
-  app.get<{ Params: { namespace: string } }>("/api/rights/:namespace", async (request): Promise<Rights> => {
+  app.get<{ Params: { namespace: string } }>("/api/rights/:namespace", async (request): Promise<Permissions> => {
     const { client } = await callerOf(request);
     const { namespace } = request.params;
     const mayCreate = ({ group, plural: resource }: typeof workflowActions | typeof workflowRuns) =>

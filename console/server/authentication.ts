@@ -2,7 +2,7 @@ import type { FastifyRequest } from "fastify";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { tokenExpiredReason } from "../protocol.ts";
-import type { ClusterAccess, Door } from "./door.ts";
+import type { Authenticator, ClusterAccess } from "./door.ts";
 import { type Login, notLoggedIn, tokenExpiry } from "./login.ts";
 import type { LoginCookies } from "./login-cookies.ts";
 
@@ -15,7 +15,7 @@ export interface Caller extends ClusterAccess {
 export type CallerOf = (request: Pick<FastifyRequest, "headers">) => Promise<Caller>;
 
 /** Authenticates each request once, however often it is asked. */
-export function authenticator(cookies: LoginCookies, door: Door, clock: Clock): CallerOf {
+export function authenticator(cookies: LoginCookies, door: Authenticator, clock: Clock): CallerOf {
   const callers = new WeakMap<object, Promise<Caller>>();
   const authenticate: CallerOf = async ({ headers }) => {
     const login = await cookies.read(headers.cookie);

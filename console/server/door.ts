@@ -14,7 +14,7 @@ export interface ClusterAccess {
 }
 
 /** Who gets in, and as whom. */
-export interface Door {
+export interface Authenticator {
   /** Whether everybody who gets in is the person who started the console. */
   readonly own: boolean;
   /**
@@ -33,7 +33,7 @@ export interface Door {
  * The door of a console that somebody runs for themselves: whoever has the key, which is part of the link that `krt console`
  * prints, is that person.
  */
-export function ownDoor(client: Client, key: string): Door {
+export function ownDoor(client: Client, key: string): Authenticator {
   const isKey = (text: string) => timingSafeEqual(digest(text), digest(key));
   const closed = new AbortController().signal;
   return {
@@ -61,7 +61,7 @@ export interface TokenDoorOptions {
  * The door of a console for many: whoever has a token of the cluster is whom the cluster knows by it. The token itself is their
  * secret, so nothing about anybody is kept but connections.
  */
-export function tokenDoor({ connect, clock }: TokenDoorOptions): Door {
+export function tokenDoor({ connect, clock }: TokenDoorOptions): Authenticator {
   const clients = new Map<string, ClusterAccess & { readonly close: Cancel }>();
   const accessOf = (token: string): ClusterAccess => {
     const known = clients.get(token);

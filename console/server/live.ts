@@ -3,7 +3,14 @@ import type { ApiStatus } from "#api/meta.ts";
 import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
-import { type Ask, type LogTopic, loginExpiredCode, type Selection, type Told, watchable } from "../protocol.ts";
+import {
+  type Ask,
+  type LogTopic,
+  loginExpiredCode,
+  type Selection,
+  type ServerMessage,
+  watchable,
+} from "../protocol.ts";
 import { type Caller, whenAccessEnds } from "./authentication.ts";
 import { tokenExpiry } from "./login.ts";
 import { reviewPeriodically } from "./rights.ts";
@@ -115,7 +122,7 @@ export class Live {
       cancel = undefined;
       const log = batch;
       batch = [];
-      if (log.length > 0 && !signal.aborted) await this.#page.send(JSON.stringify({ id, log } satisfies Told));
+      if (log.length > 0 && !signal.aborted) await this.#page.send(JSON.stringify({ id, log } satisfies ServerMessage));
     };
     try {
       for await (const item of stream) {
@@ -132,7 +139,7 @@ export class Live {
     this.#tell({ id, end: true });
   }
 
-  #tell(told: Told): void {
+  #tell(told: ServerMessage): void {
     void this.#page.send(JSON.stringify(told));
   }
 }

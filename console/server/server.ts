@@ -9,7 +9,7 @@ import { addActionRoutes } from "./action-routes.ts";
 import { addArtifactRoutes } from "./artifact-routes.ts";
 import type { Assets } from "./assets.ts";
 import { authenticator } from "./authentication.ts";
-import type { Door } from "./door.ts";
+import type { Authenticator } from "./door.ts";
 import { Live, statusOf } from "./live.ts";
 import { LoginCookies } from "./login-cookies.ts";
 import { addObjectRoutes } from "./object-routes.ts";
@@ -33,7 +33,7 @@ export interface ConsoleOptions extends Introduction {
   /** 0 takes a free one. */
   readonly port: number;
   readonly host: string;
-  readonly door: Door;
+  readonly door: Authenticator;
   /** Encrypts who is logged in; 32 bytes. */
   readonly key: Uint8Array;
   /** Serves over TLS. Without it only this machine is served. */

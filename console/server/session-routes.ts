@@ -4,7 +4,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { userOf } from "#sdk/cluster/user.ts";
 import type { OverflowCookies, SessionInfo } from "../protocol.ts";
 import { type CallerOf, tokenExpired } from "./authentication.ts";
-import type { Door } from "./door.ts";
+import type { Authenticator } from "./door.ts";
 import { sessionMs } from "./login.ts";
 import type { LoginCookies } from "./login-cookies.ts";
 
@@ -15,7 +15,7 @@ export interface Introduction {
 }
 
 interface Deps extends Introduction {
-  readonly door: Door;
+  readonly door: Authenticator;
   readonly cookies: LoginCookies;
   readonly callerOf: CallerOf;
   readonly clock: Clock;

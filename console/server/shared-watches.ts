@@ -4,7 +4,7 @@ import { createInformer, type Informer } from "#kube/informer.ts";
 import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import type { StatusError } from "#kube/transport.ts";
-import type { Selection, Told } from "../protocol.ts";
+import type { Selection, ServerMessage } from "../protocol.ts";
 import { type Holder, Relay } from "./relay.ts";
 import { resourceOf, rightsFor, shown } from "./resources.ts";
 import { requireRights, reviewPeriodically } from "./rights.ts";
@@ -18,7 +18,7 @@ const pageSize = 500;
 /** A watch that nobody looks at is kept so long for whoever comes back, in milliseconds. */
 const lingerMs = 10_000;
 
-export type Changes = Omit<Told, "id">;
+export type Changes = Omit<ServerMessage, "id">;
 
 interface Deps {
   readonly clock: Clock;

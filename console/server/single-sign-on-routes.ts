@@ -3,7 +3,7 @@ import type { Clock, Logger, Random } from "#kube/ports.ts";
 import { StatusError } from "#kube/transport.ts";
 import { type LoginHandover, type Logins, loginHandoverName, type OverflowCookies, refreshPath } from "../protocol.ts";
 import type { Assets } from "./assets.ts";
-import type { Door } from "./door.ts";
+import type { Authenticator } from "./door.ts";
 import { type LoginIdentity, notLoggedIn, refreshTime, sessionMs, tokenExpiry } from "./login.ts";
 import type { LoginCookies, StoredLogin } from "./login-cookies.ts";
 import type { SingleSignOn, Tokens } from "./single-sign-on.ts";
@@ -11,7 +11,7 @@ import { TokenRefresher } from "./token-refresher.ts";
 
 interface Deps {
   readonly singleSignOn: SingleSignOn | undefined;
-  readonly door: Door;
+  readonly door: Authenticator;
   readonly cookies: LoginCookies;
   readonly assets: Assets;
   readonly clock: Clock;

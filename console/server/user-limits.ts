@@ -1,14 +1,14 @@
 import type { Writable } from "node:stream";
-import { Seats } from "#process/connection-limiter.ts";
+import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import type { Caller } from "./authentication.ts";
 
 /** Limits what logged-in users hold at a time, in total and for each user. A request without a login never takes a slot. */
 export class UserLimits {
   readonly #slots = {
     /** With at most 256 KiB each, all bodies take at most 64 MiB. */
-    write: new Seats("requests that change something", 256, 32),
+    write: new ConnectionLimiter("requests that change something", 256, 32),
     /** Leaves connections for short requests. */
-    stream: new Seats("pages and downloads", 1500, 200),
+    stream: new ConnectionLimiter("pages and downloads", 1500, 200),
   };
   readonly #singleUser: boolean;
 

@@ -4,7 +4,7 @@ import { workflowActions } from "#api/resources.ts";
 import { withStatus } from "#api/status.ts";
 import { parseTime } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { type Said, tell } from "#controllers/status-events.ts";
+import { type StatusEvent, tell } from "#controllers/status-events.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { step } from "#machines/lib/settle.ts";
 import {
@@ -35,7 +35,7 @@ export function createAnswering({ client, recorder, tally }: ControllerDeps, inf
   function say(action: WorkflowAction, { outcome, reason, message = "" }: Answer): void {
     const known = workflowActionVerbs.find((verb) => verb === action.spec.action) ?? "Other";
     tally?.count("workflow_actions_total", { action: known, outcome: outcome === "Succeeded" ? outcome : `${reason}` });
-    const said: Said =
+    const said: StatusEvent =
       outcome === "Succeeded"
         ? { type: "Normal", reason: "WorkflowActionSucceeded", message }
         : { type: "Warning", reason: "WorkflowActionFailed", message: `${reason}: ${message}` };

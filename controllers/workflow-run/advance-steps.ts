@@ -4,16 +4,16 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { courseOf } from "./cleanup.ts";
 import type { JobContext } from "./job-context.ts";
 import { jobDeadline } from "./observe-job.ts";
-import type { Standing } from "./observe-needs.ts";
+import type { JobPassContext } from "./observe-needs.ts";
 import type { AdvancedSteps, Chain, PlacedEffect } from "./steps/chain.ts";
-import { jobPlace, type StepPlace } from "./steps/context.ts";
+import { jobPlace, type StepListContext } from "./steps/context.ts";
 import { moverOf } from "./steps/movers.ts";
 
 /** The steps of a job after this pass. Only the step at work and those whose turn comes can move; the others are not even restored. */
 export function advanceSteps(
   context: JobContext,
   job: JobStatus,
-  { stored, ending, budget, isAboutToEnd }: Standing,
+  { stored, ending, budget, isAboutToEnd }: JobPassContext,
 ): AdvancedSteps {
   const isLate = context.now >= (jobDeadline(context.job, job) ?? Number.POSITIVE_INFINITY);
   const chain: Chain = {
@@ -28,7 +28,7 @@ export function advanceSteps(
   return advanceChain(chain, jobPlace(context, job));
 }
 
-function advanceChain(chain: Chain, begin: StepPlace): AdvancedSteps {
+function advanceChain(chain: Chain, begin: StepListContext): AdvancedSteps {
   const effects: PlacedEffect[] = [];
   const artifacts: ArtifactRef[] = [];
   let place = begin;
@@ -45,6 +45,6 @@ function advanceChain(chain: Chain, begin: StepPlace): AdvancedSteps {
 }
 
 /** The place with other steps; what was computed of the ones before is forgotten. */
-function movedOn({ context, job }: Chain, place: StepPlace, steps: readonly StepStatus[]): StepPlace {
+function movedOn({ context, job }: Chain, place: StepListContext, steps: readonly StepStatus[]): StepListContext {
   return place.parent === undefined ? jobPlace(context, { ...job, steps: [...steps] }) : { ...place, steps };
 }

@@ -4,10 +4,10 @@ import { type ChildRunResult, childRun, childRunNameOf } from "#workflows/child-
 import type { StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { headOf, type JobContext, runtimeNameOf, workspaceNameOf } from "./job-context.ts";
-import { ownValues, type StepPlace, stepEnv } from "./steps/context.ts";
+import { ownValues, type StepListContext, stepEnv } from "./steps/context.ts";
 
 /** The first step of an Action that runs gets the artifacts for all of them: files stay in the workspace. */
-const isFirstToRun = ({ parent, steps }: StepPlace, step: StepPlan) =>
+const isFirstToRun = ({ parent, steps }: StepListContext, step: StepPlan) =>
   parent === undefined || steps.slice(0, step.index).every(({ runName }) => runName === undefined);
 
 /** Name of the child Run of a step. */
@@ -32,7 +32,7 @@ export function runNameOf(
 export function buildRun(
   context: JobContext,
   status: JobStatus,
-  place: StepPlace,
+  place: StepListContext,
   step: StepPlan,
   collision: number,
 ): ChildRunResult {

@@ -2,7 +2,7 @@ import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { isBad } from "#machines/derive.ts";
 import type { Condition } from "#workflows/expressions/compile.ts";
-import { type Asked, evaluateCondition } from "#workflows/expressions/evaluate.ts";
+import { type ConditionResult, evaluateCondition } from "#workflows/expressions/evaluate.ts";
 import type { Progress } from "#workflows/expressions/functions.ts";
 import type { Flag, JobPlan } from "#workflows/plan.ts";
 import { memberOf, resultOf } from "#workflows/values.ts";
@@ -38,7 +38,7 @@ export function unsuccessful({ needs, ancestors }: JobPlan, jobs: Jobs): [id: st
 }
 
 /** Whether an `if` holds; without one, `success()` decides. */
-export function asks(condition: Condition | undefined, values: () => Values, progress: Progress): Asked {
+export function asks(condition: Condition | undefined, values: () => Values, progress: Progress): ConditionResult {
   if (condition === undefined || (!condition.asksStatus && !progress.success)) {
     return { ok: true, holds: progress.success };
   }

@@ -13,7 +13,7 @@ import { advanceSteps } from "./advance-steps.ts";
 import type { JobContext } from "./job-context.ts";
 import { observeCall } from "./observe-call.ts";
 import { observeJob } from "./observe-job.ts";
-import type { Standing } from "./observe-needs.ts";
+import type { JobPassContext } from "./observe-needs.ts";
 import type { PlacedEffect } from "./steps/chain.ts";
 
 export type MoverEffect = JobEffect | JobWorkflowEffect | PlacedEffect;
@@ -22,7 +22,7 @@ export type MoverEffect = JobEffect | JobWorkflowEffect | PlacedEffect;
 type JobMover = (
   context: JobContext,
   old: JobStatus,
-  standing: Standing,
+  standing: JobPassContext,
   add: (effect: MoverEffect) => void,
 ) => JobStatus;
 

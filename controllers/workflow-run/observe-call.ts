@@ -12,14 +12,14 @@ import { type Budget, bytesOf, jobBytes } from "./budget.ts";
 import { nextAttempt, passedOver } from "./failure.ts";
 import { headOf, type JobContext } from "./job-context.ts";
 import { isTime } from "./observe-job.ts";
-import { type Ending, observeNeeds, type Standing } from "./observe-needs.ts";
+import { type Ending, type JobPassContext, observeNeeds } from "./observe-needs.ts";
 import { firstSeen, observeAbsence, sightingDelayMs } from "./work/observe-child.ts";
 
 /** What is due for a job that uses a Workflow. */
 export function observeCall(
   context: JobContext,
   job: JobStatus,
-  { stored, ending, hasPlace, budget }: Standing,
+  { stored, ending, hasPlace, budget }: JobPassContext,
 ): JobWorkflowEvent | undefined {
   const { now } = context;
   switch (job.phase) {

@@ -11,7 +11,7 @@ import { type Budget, stepBytes, stepCount } from "./budget.ts";
 import { courseOf } from "./cleanup.ts";
 import { nextAttempt, passedOver } from "./failure.ts";
 import { headOf, type JobContext, runtimeNameOf, whyGone, workspaceNameOf, workspaceOf } from "./job-context.ts";
-import { type Ending, observeNeeds, type Standing } from "./observe-needs.ts";
+import { type Ending, type JobPassContext, observeNeeds } from "./observe-needs.ts";
 import { jobPlace } from "./steps/context.ts";
 import { neverClaimed } from "./steps/observe-script.ts";
 import { type ChainEnd, hasStopped, leftBehind, observeSum } from "./work/observe-chain.ts";
@@ -20,7 +20,7 @@ import { type ChainEnd, hasStopped, leftBehind, observeSum } from "./work/observ
 export function observeJob(
   context: JobContext,
   job: JobStatus,
-  { stored, ending, hasPlace, budget }: Standing,
+  { stored, ending, hasPlace, budget }: JobPassContext,
 ): JobEvent | undefined {
   const { now } = context;
   switch (job.phase) {

@@ -9,7 +9,7 @@ import { type Budget, bytesOf, jobBytes, noRoom, stepBytes, stepCount } from "./
 import { passedOver } from "./failure.ts";
 import { stillFormer } from "./instances.ts";
 import { headOf, type JobContext } from "./job-context.ts";
-import { type Ending, observeNeeds, type Standing } from "./observe-needs.ts";
+import { type Ending, type JobPassContext, observeNeeds } from "./observe-needs.ts";
 
 /**
  * What is due for a job with a matrix.
@@ -21,7 +21,7 @@ export function observeMatrix(
   strategy: StrategyPlan,
   job: JobStatus,
   instances: readonly (readonly [id: string, status: JobStatus])[],
-  { ending, budget }: Pick<Standing, "ending" | "budget">,
+  { ending, budget }: Pick<JobPassContext, "ending" | "budget">,
 ): JobMatrixEvent | undefined {
   switch (job.phase) {
     case "Waiting":

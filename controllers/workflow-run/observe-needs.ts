@@ -17,7 +17,7 @@ export interface Ending {
 }
 
 /** How things stand for a job in a pass. */
-export interface Standing {
+export interface JobPassContext {
   /** The job as the API server has it. */
   readonly stored: JobStatus | undefined;
   /** Set while the run, or the matrix that the job is an instance of, is being ended. */

@@ -9,7 +9,7 @@ import type { Position } from "./ports.ts";
  * How far a Run's log was delivered: everything of attempts below `attempt`, and of `attempt` itself everything up to
  * `seq` (0: nothing). When `pod` is there, that Pod's log was looked at up to `position`.
  */
-export interface Place {
+export interface LogPosition {
   readonly attempt: number;
   readonly seq: number;
   readonly at?: PodPosition;
@@ -24,7 +24,7 @@ export interface PodPosition {
 }
 
 /** Before the first record. */
-export const start: Place = { attempt: 1, seq: 0 };
+export const start: LogPosition = { attempt: 1, seq: 0 };
 
 /** Tells Runs and Pods apart in cursors; short, because every record that is followed carries one. */
 export const runKey = (uid: string) => hash8(uid);
@@ -39,7 +39,7 @@ let lastPod = { uid: "", key: hash8("") };
 const form = /^1-([0-9a-f]{8})-(\d{1,9})-(\d{1,15})(?:~(\d{1,15})~(\d{1,15}))?(?:-([0-9a-f]{8})-([\w.]{1,400}))?$/;
 
 /** @param run {@link runKey} of the Run */
-export function encodeCursor(run: string, place: Place): string {
+export function encodeCursor(run: string, place: LogPosition): string {
   const { attempt, seq, at, ends } = place;
   if (attempt === 1 && seq === 0 && at === undefined) return startCursor;
   const base = `1-${run}-${attempt}-${seq}${ends === undefined ? "" : `~${ends.stdout}~${ends.stderr}`}`;
@@ -49,7 +49,7 @@ export function encodeCursor(run: string, place: Place): string {
 /** What {@link encodeCursor} writes around `seq` and the end of that stream, for places that differ from this one in nothing else. */
 export function cursorParts(
   run: string,
-  { attempt, at, ends = nothingDelivered }: Place,
+  { attempt, at, ends = nothingDelivered }: LogPosition,
   stream: LogStream,
 ): LogGroup["within"] {
   const before = `1-${run}-${attempt}-`;
@@ -61,7 +61,7 @@ export function cursorParts(
  * @param run {@link runKey} of the Run
  * @throws StatusError 400 for what is no cursor, 410 for the cursor of another Run (one of the same name before this one).
  */
-export function decodeCursor(run: string, cursor: string): Place {
+export function decodeCursor(run: string, cursor: string): LogPosition {
   if (cursor === startCursor) return start;
   const [, of, attempt, seq, stdout, stderr, pod, position] = form.exec(cursor) ?? [];
   if (of === undefined) {

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
-import { LastWords } from "./final-output.ts";
+import { FinalOutputWait } from "./final-output.ts";
 import { Wakeup } from "./wakeup.ts";
 
 const setUp = () => {
   const clock = new VirtualClock();
   const leaving = new AbortController();
   const wakeup = new Wakeup();
-  return { clock, leaving, wakeup, words: new LastWords(undefined, clock, leaving.signal) };
+  return { clock, leaving, wakeup, words: new FinalOutputWait(undefined, clock, leaving.signal) };
 };
 
 test("growth ends the wait at once: a log that is still being read is read without pauses", async () => {
@@ -38,6 +38,6 @@ test("without growth the log is looked at again, after a while less often, for t
 
 test("lines of long ago are not waited for", async () => {
   const clock = new VirtualClock();
-  const words = new LastWords(clock.now() - 120_000, clock, new AbortController().signal);
+  const words = new FinalOutputWait(clock.now() - 120_000, clock, new AbortController().signal);
   expect(await words.wait(new Wakeup())).toBe(false);
 });

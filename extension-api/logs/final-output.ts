@@ -16,7 +16,7 @@ const quietMs = 250;
  * An attempt has ended, but its last lines may still be on their way. Its agent prints a mark behind them; an agent that was
  * killed did not, so the wait has an end.
  */
-export class LastWords {
+export class FinalOutputWait {
   readonly #clock: Clock;
   readonly #signal: AbortSignal;
   readonly #isLongAgo: boolean;

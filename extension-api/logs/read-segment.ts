@@ -1,6 +1,6 @@
 import { afterEnds, beforeBegin, beginOf, endsWith, nothingDelivered, type StreamEnds } from "#api/log-repeats.ts";
 import { RecordLine } from "#api/record-line.ts";
-import { type Place, type PodPosition, podKey } from "./cursor.ts";
+import { type LogPosition, type PodPosition, podKey } from "./cursor.ts";
 import type { AgentLog, LogLine } from "./ports.ts";
 import { positionIn, type Segment } from "./segments.ts";
 
@@ -9,9 +9,9 @@ export interface Entry {
   readonly record: RecordLine;
   /** What of the record was not delivered before; undefined when it only repeats. */
   readonly fresh: RecordLine | undefined;
-  readonly place: Place;
+  readonly place: LogPosition;
   /** Of several records together: the place before their line. */
-  readonly before?: Place;
+  readonly before?: LogPosition;
 }
 
 /** Short records grow manyfold on their way out, and a batch stays in memory for as long as its reader takes. */
@@ -27,18 +27,22 @@ export async function* readSegment(
   log: AgentLog,
   run: string,
   segment: Segment,
-  start: Place,
+  start: LogPosition,
   { oldestMs, grouped }: { readonly oldestMs: number; readonly grouped: boolean },
-): AsyncGenerator<readonly Entry[], Place> {
+): AsyncGenerator<readonly Entry[], LogPosition> {
   const pod = podKey(log.podUid);
   const position = positionIn(log.podUid, start);
   const from = Math.max(start.attempt, segment.from);
-  let { attempt, seq, ends = nothingDelivered }: Place = from === start.attempt ? start : { attempt: from, seq: 0 };
+  let {
+    attempt,
+    seq,
+    ends = nothingDelivered,
+  }: LogPosition = from === start.attempt ? start : { attempt: from, seq: 0 };
   let reached = position;
   // The place is in the other copy of the log, that of the Pod or the kept one: here it is found by the numbers of the records.
   let passed = position === undefined && start.at !== undefined ? 0 : seq;
   let isSeeking = passed < seq;
-  const place = (): Place =>
+  const place = (): LogPosition =>
     placeOf(attempt, seq, ends, reached === undefined ? undefined : { pod, position: reached });
   for await (const { lines, end } of log.forwards(run, position, oldestMs)) {
     const entries: Entry[] = [];
@@ -85,7 +89,7 @@ export interface Tail {
   /** In order. */
   readonly entries: readonly Entry[];
   /** Where to read on after them. */
-  readonly place: Place;
+  readonly place: LogPosition;
   /** The latest attempt whose end is marked; 0 when none is. */
   readonly ended: number;
 }
@@ -106,7 +110,7 @@ export async function readTail(
   const atEnd = end === undefined ? {} : { at: { pod, position: end } };
   const newestFirst: Entry[] = [];
   const known = new Known();
-  let last: Place | undefined;
+  let last: LogPosition | undefined;
   /** A later attempt follows what belongs to this segment: reading goes on before it. */
   let beyond = false;
   let ended = 0;
@@ -135,7 +139,7 @@ export async function readTail(
     last = { ...last, ...(ends !== undefined && { ends }) };
   }
   // A later attempt and nothing before it: it is read from the beginning, when the Run's status tells where it belongs.
-  const none: Place = { attempt: segment.from, seq: 0, ...(!beyond && atEnd) };
+  const none: LogPosition = { attempt: segment.from, seq: 0, ...(!beyond && atEnd) };
   return { entries, place: last ?? none, ended };
 }
 
@@ -187,7 +191,7 @@ function freshOf(line: RecordLine, ends: StreamEnds): RecordLine | undefined {
   return rest && RecordLine.of(rest);
 }
 
-const placeOf = (attempt: number, seq: number, ends: StreamEnds, at: PodPosition | undefined): Place => ({
+const placeOf = (attempt: number, seq: number, ends: StreamEnds, at: PodPosition | undefined): LogPosition => ({
   attempt,
   seq,
   ...(at !== undefined && { at }),

@@ -4,9 +4,9 @@ import type { RecordLine } from "#api/record-line.ts";
 import { parseTime, timestamp } from "#api/time.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { type Place, start } from "./cursor.ts";
+import { type LogPosition, start } from "./cursor.ts";
 import { expired, statusErrorOf, statusOf } from "./errors.ts";
-import { LastWords } from "./final-output.ts";
+import { FinalOutputWait } from "./final-output.ts";
 import { Gaps, missingRecords } from "./gaps.ts";
 import { type ItemMembers, membersOf } from "./items.ts";
 import { type LogSources, openLog } from "./open-log.ts";
@@ -25,9 +25,9 @@ export interface ReaderDeps extends LogSources {
 /** A delivered item, and how far the log is delivered with it. */
 export interface Delivery {
   readonly item: ItemMembers;
-  readonly place: Place;
+  readonly place: LogPosition;
   /** Of an item that is several records. */
-  readonly group?: { readonly records: RecordLine; readonly before: Place };
+  readonly group?: { readonly records: RecordLine; readonly before: LogPosition };
 }
 
 /**
@@ -42,7 +42,7 @@ export class RunLogReader {
   readonly #grouped: boolean;
   readonly #signal: AbortSignal;
   readonly #wakeup = new Wakeup();
-  #place: Place = start;
+  #place: LogPosition = start;
   #gaps = new Gaps(1, 0);
   /** The latest attempt whose end is marked. */
   #ended = 0;
@@ -64,7 +64,7 @@ export class RunLogReader {
   }
 
   /** How far the log was read. */
-  get place(): Place {
+  get place(): LogPosition {
     return this.#place;
   }
 
@@ -73,7 +73,7 @@ export class RunLogReader {
    * many records are missing: a broken connection to a busy Pod shall not be the end.
    * @throws StatusError 409 when the Pod to read on is gone, 410 when the log does not go back so far and is not followed
    */
-  async startAt(place: Place): Promise<void> {
+  async startAt(place: LogPosition): Promise<void> {
     this.#place = place;
     this.#gaps = new Gaps(place.attempt, place.seq);
     const segment = segmentAt(this.#view.segments, place);
@@ -93,7 +93,7 @@ export class RunLogReader {
   async tail(count: number, admit: (item: ItemMembers) => boolean = () => true): Promise<Delivery[]> {
     const segments = this.#view.segments;
     const newestFirst: Delivery[] = [];
-    let place: Place | undefined;
+    let place: LogPosition | undefined;
     let full = false;
     for (const segment of segments.toReversed()) {
       const found = await this.#tailOf(segment, count - newestFirst.length);
@@ -109,7 +109,7 @@ export class RunLogReader {
     return newestFirst.reverse();
   }
 
-  async #tailOf(segment: Segment, count: number): Promise<{ deliveries: Delivery[]; place: Place }> {
+  async #tailOf(segment: Segment, count: number): Promise<{ deliveries: Delivery[]; place: LogPosition }> {
     const log = await this.#openOrGone(segment);
     if (log === undefined) {
       const place = after(segment);
@@ -294,17 +294,17 @@ export class RunLogReader {
     return this.#open === undefined || (await this.#open.log.settle());
   }
 
-  #lastWords({ endedMs }: Segment): LastWords {
-    return new LastWords(endedMs, this.#deps.clock, this.#signal);
+  #lastWords({ endedMs }: Segment): FinalOutputWait {
+    return new FinalOutputWait(endedMs, this.#deps.clock, this.#signal);
   }
 
-  #delivered(item: LogItem, place: Place): Delivery {
+  #delivered(item: LogItem, place: LogPosition): Delivery {
     this.#place = place;
     return { item: membersOf(item), place };
   }
 
   /** The record, and before it what must be said of a gap. */
-  #deliver({ record, fresh, place, before }: Entry, gaps: Gaps, last: Place): Delivery[] {
+  #deliver({ record, fresh, place, before }: Entry, gaps: Gaps, last: LogPosition): Delivery[] {
     const missing = gaps.before(record);
     const isShown = fresh !== undefined && !fresh.last && this.#isWanted(fresh);
     const deliveries = isShown
@@ -374,6 +374,6 @@ export class RunLogReader {
 const attempts = (from: number, to: number): string => (from === to ? `attempt ${to}` : `attempts ${from} to ${to}`);
 
 /** Everything of the segment is delivered. */
-function after({ to }: Segment, reached?: Place): Place {
+function after({ to }: Segment, reached?: LogPosition): LogPosition {
   return { attempt: to + 1, seq: 0, ...(reached?.at && { at: reached.at }) };
 }

@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { isTerminal } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
-import { type Place, podKey } from "./cursor.ts";
+import { type LogPosition, podKey } from "./cursor.ts";
 
 /** Consecutive attempts of a Run whose records are in the log of one Pod. */
 export interface Segment {
@@ -92,11 +92,11 @@ export function isOver(run: Run, only?: number): boolean {
 }
 
 /** The segment to read next; undefined when everything there is was delivered. */
-export function segmentAt(segments: readonly Segment[], place: Place): Segment | undefined {
+export function segmentAt(segments: readonly Segment[], place: LogPosition): Segment | undefined {
   return segments.find(({ to }) => to >= place.attempt);
 }
 
 /** Where in a Pod's log to read on; undefined: from its beginning, since the place is in another Pod's. */
-export function positionIn(podUid: string, { at }: Place): string | undefined {
+export function positionIn(podUid: string, { at }: LogPosition): string | undefined {
   return at?.pod === podKey(podUid) ? at.position : undefined;
 }

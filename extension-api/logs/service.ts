@@ -1,7 +1,7 @@
 import type { LogItem, LogSnapshot } from "#api/log-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { Seats } from "#process/connection-limiter.ts";
-import { cursorParts, decodeCursor, encodeCursor, type Place } from "./cursor.ts";
+import { ConnectionLimiter } from "#process/connection-limiter.ts";
+import { cursorParts, decodeCursor, encodeCursor, type LogPosition } from "./cursor.ts";
 import { statusErrorOf } from "./errors.ts";
 import { itemBytes, itemFrom, type Lines, maxSnapshotBytes, withCursor } from "./items.ts";
 import type { LogQuery } from "./query.ts";
@@ -45,13 +45,13 @@ export interface LogService {
 }
 
 export function createLogService(deps: ReaderDeps, limits: LogServiceLimits = defaultLimits): LogService {
-  const followers = new Seats("log streams", limits.followers, shareOf(limits.followers));
-  const snapshots = new Seats("log snapshots", limits.snapshots, shareOf(limits.snapshots));
+  const followers = new ConnectionLimiter("log streams", limits.followers, shareOf(limits.followers));
+  const snapshots = new ConnectionLimiter("log snapshots", limits.snapshots, shareOf(limits.snapshots));
 
   async function openReader({ namespace, name, query, signal }: LogRequest): Promise<{
     view: RunView;
     reader: RunLogReader;
-    from: Place | undefined;
+    from: LogPosition | undefined;
   }> {
     const run = await deps.runs.get(namespace, name, signal);
     if (run.metadata.uid === undefined) throw new StatusError(failure(500, "InternalError", `Run ${name} has no UID`));

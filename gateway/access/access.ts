@@ -5,7 +5,7 @@ import { reviewAccess } from "#kube/access-review.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
-import { Seats } from "#process/connection-limiter.ts";
+import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import { Memo } from "./memo.ts";
 
 /** What the routes of the gateway ask for. Reading a Run includes none of them. */
@@ -41,7 +41,7 @@ export class AccessControl {
   readonly #rights: Memo<string | undefined>;
   /** Hashes of the tokens that passed their last review, oldest first. */
   readonly #accepted = new Set<string>();
-  readonly #newTokenReviews = new Seats("reviews of new tokens", maxNewTokenReviews, maxNewTokenReviews);
+  readonly #newTokenReviews = new ConnectionLimiter("reviews of new tokens", maxNewTokenReviews, maxNewTokenReviews);
 
   constructor(deps: { readonly transport: Transport; readonly clock: Clock; readonly authenticate: Authenticate }) {
     this.#transport = deps.transport;

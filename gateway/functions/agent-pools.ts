@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { type Dispatcher, Pool } from "undici";
 import type { AgentLink, AgentPod } from "#agent-link/port.ts";
 import type { Clock } from "#kube/ports.ts";
-import type { Place } from "./endpoints.ts";
+import type { FunctionEndpoint } from "./endpoints.ts";
 
 /** An agent that is not called for so long has no connections left, in milliseconds. */
 const idleMs = 60_000;
@@ -28,7 +28,7 @@ export class AgentPools {
   }
 
   /** Sends a request to the agent that has a function. */
-  send({ agent }: Place, request: Dispatcher.DispatchOptions, reader: Dispatcher.DispatchHandler): void {
+  send({ agent }: FunctionEndpoint, request: Dispatcher.DispatchOptions, reader: Dispatcher.DispatchHandler): void {
     this.#pool(agent).dispatch(request, reader);
   }
 

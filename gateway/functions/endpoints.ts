@@ -9,7 +9,7 @@ import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 
 /** Where a function takes calls. */
-export interface Place {
+export interface FunctionEndpoint {
   readonly runUid: string;
   readonly agent: AgentPod;
 }
@@ -51,7 +51,7 @@ export class FunctionPlaces {
    * Where a function takes calls.
    * @throws StatusError 404 when there is none of that name, 409 when it is not ready
    */
-  async find(namespace: string, name: string): Promise<Place> {
+  async find(namespace: string, name: string): Promise<FunctionEndpoint> {
     const known = placeOf(this.#ready.get(`${namespace}/${name}`));
     if (known !== undefined) return known;
     // It may be so new that the watch has not told of it; otherwise this says what is the matter.
@@ -80,7 +80,7 @@ export class FunctionPlaces {
   }
 }
 
-function placeOf(run: Run | undefined): Place | undefined {
+function placeOf(run: Run | undefined): FunctionEndpoint | undefined {
   if (run?.spec.mode?.function === undefined || run.status?.phase !== "Ready") return undefined;
   const agent = servingAgent(run);
   return agent && { runUid: run.metadata.uid, agent };

@@ -5,7 +5,7 @@ import { runs } from "#api/resources.ts";
 import { sessionProtocol } from "#api/session-api.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { Seats } from "#process/connection-limiter.ts";
+import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import { type AgentLink, servingAgent } from "./port.ts";
 
 /** Connections of one process, each with two sockets and their buffers; and of one user. */
@@ -24,13 +24,13 @@ export interface SessionRequest {
 export class SessionRelay {
   readonly #client: Client;
   readonly #link: AgentLink;
-  readonly #seats: Seats;
+  readonly #seats: ConnectionLimiter;
   readonly #open = new Set<() => void>();
 
   constructor(client: Client, link: AgentLink, { connections, share } = defaultLimits) {
     this.#client = client;
     this.#link = link;
-    this.#seats = new Seats("connections to sessions", connections, share);
+    this.#seats = new ConnectionLimiter("connections to sessions", connections, share);
   }
 
   get connections(): number {

@@ -5,7 +5,7 @@ const smallBytes = 64 * 1024;
  * Room for the bodies of all requests that are under way, so that memory has a bound however many come at a time. The last quarter
  * is for small ones: a few large bodies that never end do not keep everybody else out.
  */
-export class BodyRoom {
+export class ByteBudget {
   readonly #bytes: number;
   #taken = 0;
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { Seats } from "./connection-limiter.ts";
+import { ConnectionLimiter } from "./connection-limiter.ts";
 
 test("one user takes a share at most, and leaves the rest to others", () => {
-  const seats = new Seats("log streams", 5, 2);
+  const seats = new ConnectionLimiter("log streams", 5, 2);
   const first = seats.take("ann");
   seats.take("ann");
   expect(() => seats.take("ann")).toThrow("you have 2 log streams open already, as many as one user may; close some");

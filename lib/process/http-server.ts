@@ -4,7 +4,7 @@ import { createServer as createTlsServer, type Server as TlsServer } from "node:
 import { clip } from "#api/text.ts";
 import type { Logger } from "#kube/ports.ts";
 import { contextOf, serving } from "#process/server-lifecycle.ts";
-import { BodyRoom, type BodyShare } from "./byte-budget.ts";
+import { type BodyShare, ByteBudget } from "./byte-budget.ts";
 import { evictUnprotected, keepAliveMs, patience } from "./server-limits.ts";
 
 export interface HttpRequest {
@@ -80,7 +80,7 @@ const slowestReaderMs = 30_000;
 /** A small HTTP server for probes, metrics and admission reviews: exact paths, whole bodies. */
 export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
   const { routes, logger, tls, maxBodyBytes = 0 } = options;
-  const room = new BodyRoom(options.bodyRoomBytes ?? 2 * maxBodyBytes);
+  const room = new ByteBudget(options.bodyRoomBytes ?? 2 * maxBodyBytes);
   let closing = false;
   const listener = (request: IncomingMessage, response: ServerResponse) => {
     answerTo(request, response).then(

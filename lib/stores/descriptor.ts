@@ -15,7 +15,7 @@ export interface StoreAccess {
 }
 
 /** What everybody knows of the stores of one driver, without opening one: pure, and without the code that talks to it. */
-export interface StorePlace {
+export interface StoreDescriptor {
   /** Where a store writes to, as people would write it. Equal texts are equal places. */
   describe(store: ArtifactStoreSpec): string;
   /** What holds the bytes, by its word and its name; a reference need not name it. */

@@ -1,10 +1,10 @@
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
-import type { StoreAccess, StorePlace } from "./descriptor.ts";
+import type { StoreAccess, StoreDescriptor } from "./descriptor.ts";
 import { filesystemPlace } from "./filesystem/descriptor.ts";
 import { s3Place } from "./s3/descriptor.ts";
 
 /** All drivers that a Runtime can name. */
-export const places: Readonly<Record<ArtifactStoreSpec["driver"], StorePlace>> = {
+export const places: Readonly<Record<ArtifactStoreSpec["driver"], StoreDescriptor>> = {
   Filesystem: filesystemPlace,
   S3: s3Place,
 };

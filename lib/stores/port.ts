@@ -104,5 +104,5 @@ export class StoreUnavailableError extends Error {
 export class StoreRefusedError extends StoreUnavailableError {}
 
 /** Whether another try may go well. */
-export const mayHeal = (error: unknown): boolean =>
+export const isRetryable = (error: unknown): boolean =>
   error instanceof StoreUnavailableError && !(error instanceof StoreRefusedError);

@@ -39,7 +39,7 @@ export interface ScalePaths {
 }
 
 /** What the hooks of a kind may use of the world. */
-export interface Surroundings {
+export interface HookDeps {
   /** Milliseconds since the epoch. */
   now(): number;
 }
@@ -86,7 +86,7 @@ export interface Kind {
   /** Turns the stored form into this version; the identity where absent. */
   encode?(object: StoredObject): StoredObject;
   /** Sets what only the server decides at creation (status, defaults). */
-  prepareCreate?(draft: Draft, surroundings: Surroundings): void;
+  prepareCreate?(draft: Draft, surroundings: HookDeps): void;
   /** Sets what an update must not change; `subresource` is undefined for the object itself. */
   prepareUpdate?(draft: Draft, old: StoredObject, subresource: string | undefined): void;
   /** All that is wrong with a prepared object. */

@@ -77,7 +77,7 @@ export interface Pools {
 }
 
 /** What the work for one attempt is done with. */
-export interface Means {
+export interface AttemptDeps {
   readonly deps: AgentDeps;
   readonly pools: Pools;
 }

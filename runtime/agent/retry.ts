@@ -1,6 +1,6 @@
 import { type Clock, type Random, sleep } from "#kube/ports.ts";
 
-export interface Patience {
+export interface RetryDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly signal: AbortSignal;
@@ -17,7 +17,7 @@ export interface Patience {
  * Calls `work` until it succeeds, with growing jittered delays.
  * @throws the last error when it is not transient or the time is over; the signal's reason when it is aborted.
  */
-export async function patiently<T>(work: () => Promise<T>, patience: Patience): Promise<T> {
+export async function patiently<T>(work: () => Promise<T>, patience: RetryDeps): Promise<T> {
   const { clock, random, signal, isTransient, until = Number.POSITIVE_INFINITY, baseMs = 50, maxMs = 5000 } = patience;
   for (let tries = 0; ; tries++) {
     signal.throwIfAborted();

@@ -3,7 +3,7 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { Stryker } from "@stryker-mutator/core";
 import { type Equivalent, equivalents } from "./equivalents.ts";
-import { excludedMutations, type Place, placesOf, sample } from "./sites.ts";
+import { excludedMutations, type MutationSite, placesOf, sample } from "./sites.ts";
 
 /** Where faults are put, with the tests that look for them. */
 const areas = {
@@ -43,7 +43,7 @@ export async function* huntCode(
   { faults, seed, resume }: HuntOptions,
 ): AsyncGenerator<Hunt> {
   const files = areaNames.flatMap((area) => globSync(`${area}/**/*.ts`)).filter(isSource);
-  const places: Place[] = [];
+  const places: MutationSite[] = [];
   for (const file of files.sort()) places.push(...(await placesOf(file)));
   const drawn = sample(places, faults, seed);
   for (const area of chosen) {
@@ -56,7 +56,7 @@ export async function* huntCode(
 const isSource = (file: string) =>
   !/\.(?:test|gen|d)\.ts$|(?:cases|-contract)\.ts$|\/testing\/|\/conformance-/.test(file);
 
-async function hunt(area: Area, places: readonly Place[], resume: string | undefined): Promise<Hunt> {
+async function hunt(area: Area, places: readonly MutationSite[], resume: string | undefined): Promise<Hunt> {
   const results = await new Stryker({
     mutate: places.map(({ file, range }) => `${file}:${range}`),
     testFiles: [...areas[area]],

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { Instrumenter } from "@stryker-mutator/instrumenter";
 
 /** A piece of source with few faults that can be put into it. */
-export interface Place {
+export interface MutationSite {
   readonly file: string;
   /** `line:column-line:column`; lines count from 1, columns from 0. */
   readonly range: string;
@@ -40,7 +40,7 @@ const logger = {
 };
 
 /** All places of a file. */
-export async function placesOf(file: string): Promise<Place[]> {
+export async function placesOf(file: string): Promise<MutationSite[]> {
   const source = { name: file, mutate: true, content: readFileSync(file, "utf8") };
   const options = { plugins: null, excludedMutations, ignorers: [], noHeader: true };
   const { mutants } = await new Instrumenter(logger).instrument([source], options);
@@ -75,9 +75,9 @@ const maxColumns = 10_000;
  * Draws places until they have as many faults as are wanted. Each place has its lot from the seed and its own text, so a change
  * of the code leaves the rest of the sample as it is.
  */
-export function sample(places: readonly Place[], faults: number, seed: number): Place[] {
+export function sample(places: readonly MutationSite[], faults: number, seed: number): MutationSite[] {
   const lots = places.map((place) => ({ place, lot: hash("sha256", `${seed}\0${place.file}\0${place.text}`) }));
-  const drawn: Place[] = [];
+  const drawn: MutationSite[] = [];
   let count = 0;
   for (const { place } of lots.sort((a, b) => a.lot.localeCompare(b.lot))) {
     if (count >= faults) break;

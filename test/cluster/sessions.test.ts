@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import { networkPolicies, pods } from "#kube/builtin.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { openSession } from "#sdk/sessions/open.ts";
 import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { KrtUser } from "./krt.ts";
@@ -20,7 +20,7 @@ beforeAll(async () => {
 });
 afterAll(() => namespace[Symbol.asyncDispose]());
 
-const place = (): Place => ({
+const place = (): ClientContext => ({
   client: adminClient(),
   namespace: namespace.name,
   clock: systemClock,

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 
 type Json = unknown;
-interface Place {
+interface JsonSlot {
   readonly parent: Record<string, Json> | Json[];
   readonly key: string;
 }
@@ -103,25 +103,25 @@ export function mutatedJson(examples: readonly Json[]): fc.Arbitrary<Json> {
 }
 
 const on =
-  (at: number, change: (place: Place) => void): Edit =>
+  (at: number, change: (place: JsonSlot) => void): Edit =>
   (root) => {
     const place = find(root, at);
     if (place !== undefined) change(place);
   };
 
-function find(root: Json, at: number): Place | undefined {
+function find(root: Json, at: number): JsonSlot | undefined {
   const places = placesOf(root);
   return places[at % Math.max(1, places.length)];
 }
 
 /** Every member and item, the outermost first. Not a recursion: values may be deep. */
-function placesOf(root: Json): Place[] {
-  const places: Place[] = [];
+function placesOf(root: Json): JsonSlot[] {
+  const places: JsonSlot[] = [];
   const queue: Json[] = [root];
   for (let next = 0; next < queue.length; next++) {
     const value = queue[next];
     if (typeof value !== "object" || value === null) continue;
-    const parent = value as Place["parent"];
+    const parent = value as JsonSlot["parent"];
     for (const key of Object.keys(parent)) {
       places.push({ parent, key });
       queue.push(Reflect.get(parent, key));
@@ -130,22 +130,22 @@ function placesOf(root: Json): Place[] {
   return places;
 }
 
-const read = ({ parent, key }: Place): Json => Reflect.get(parent, key);
+const read = ({ parent, key }: JsonSlot): Json => Reflect.get(parent, key);
 
 const set =
   (change: (old: Json) => Json) =>
-  (place: Place): void => {
+  (place: JsonSlot): void => {
     define(place.parent, place.key, change(read(place)));
   };
 
-function remove({ parent, key }: Place): void {
+function remove({ parent, key }: JsonSlot): void {
   if (Array.isArray(parent)) parent.splice(Number(key), 1);
   else delete parent[key];
 }
 
 const rename =
   (name: string) =>
-  (place: Place): void => {
+  (place: JsonSlot): void => {
     if (Array.isArray(place.parent)) return;
     const value = read(place);
     remove(place);
@@ -153,7 +153,7 @@ const rename =
   };
 
 /** Not an assignment: a member may be named `__proto__`. */
-function define(parent: Place["parent"], key: string, value: Json): void {
+function define(parent: JsonSlot["parent"], key: string, value: Json): void {
   Object.defineProperty(parent, key, { value, enumerable: true, configurable: true, writable: true });
 }
 

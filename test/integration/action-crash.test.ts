@@ -11,7 +11,7 @@ import { Life } from "./support/life.ts";
 
 const namespace = "default";
 
-interface Told {
+interface ObservedStatus {
   readonly phase: string;
   readonly suspended: boolean;
   readonly shutdown: string | undefined;
@@ -22,7 +22,7 @@ async function world(
   jobs: Record<string, JobSpec> = { a: { "runs-on": "bash", steps: [{ name: "one", run: "true" }] } },
 ) {
   const plane = new ControlPlane();
-  const story: Told[] = [];
+  const story: ObservedStatus[] = [];
   const answers = new Map<string, string[]>();
   const deps = { clock: plane.clock, random: seededRandom(9), logger: silentLogger };
   const seen = createInformer(plane.client, workflowRuns, deps);

@@ -6,7 +6,7 @@ import { systemMachine } from "#cli/system/machine.ts";
 import { createClient } from "#kube/client.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import type { MessageSocket, Transport } from "#kube/transport.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { cancelRun } from "#sdk/runs/runs.ts";
 import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
 import { joinSession } from "#sdk/sessions/session.ts";
@@ -22,7 +22,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-const placeOf = (transport: Transport): Place => ({
+const placeOf = (transport: Transport): ClientContext => ({
   client: createClient(transport),
   namespace,
   clock: systemClock,

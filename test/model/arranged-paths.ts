@@ -21,7 +21,7 @@ export interface ArrangedPath {
   readonly steps: readonly ArrangedStep[];
 }
 
-interface Place {
+interface PathPrefix {
   readonly snapshot: AnyMachineSnapshot;
   readonly steps: readonly ArrangedStep[];
 }
@@ -37,7 +37,7 @@ export function arrangedPaths(of: Modelled, arrangements: AnyArrangements): Arra
   return arrangements.scenes.flatMap((scene) => {
     const essence = (snapshot: AnyMachineSnapshot) => stableJson(of.walk.essence(snapshot));
     const known = new Set([essence(scene.start)]);
-    const open: Place[] = [{ snapshot: scene.start, steps: [] }];
+    const open: PathPrefix[] = [{ snapshot: scene.start, steps: [] }];
     const paths: ArrangedPath[] = [];
     for (let place = open.shift(); place !== undefined; place = open.shift()) {
       for (const event of scene.events(place.snapshot)) {
@@ -54,7 +54,7 @@ export function arrangedPaths(of: Modelled, arrangements: AnyArrangements): Arra
 }
 
 /** An event, and all that the components do by themselves after it. */
-function follow(of: Modelled, scene: Scene, from: Place, first: Event): Place {
+function follow(of: Modelled, scene: Scene, from: PathPrefix, first: Event): PathPrefix {
   let { snapshot } = from;
   const steps = [...from.steps];
   let event: Event | undefined = first;

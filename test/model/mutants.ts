@@ -22,7 +22,7 @@ interface Branch {
   readonly guard?: unknown;
 }
 
-interface Place {
+interface TransitionRef {
   readonly state: string;
   readonly event: string;
   readonly index: number;
@@ -75,7 +75,7 @@ export function unguarded({ machine }: Modelled): Mutant[] {
   });
 }
 
-function placesOf(machine: AnyStateMachine): Place[] {
+function placesOf(machine: AnyStateMachine): TransitionRef[] {
   return Object.entries((machine.config as unknown as Config).states).flatMap(([state, { on = {} }]) =>
     Object.entries(on).flatMap(([event, branches]) =>
       [branches].flat().map((branch, index) => ({ state, event, index, branch })),
@@ -89,7 +89,7 @@ const guardedPlacesOf = (machine: AnyStateMachine) =>
 /** The chart with other branches in one place. */
 function mutant(
   machine: AnyStateMachine,
-  place: Place,
+  place: TransitionRef,
   what: string,
   by: readonly Branch[],
   guards: object = {},

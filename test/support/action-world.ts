@@ -24,7 +24,7 @@ export const job = (names: readonly string[], more: Partial<JobSpec> = {}): JobS
 });
 
 /** An Event that was emitted. */
-export interface Said {
+export interface RecordedEvent {
   readonly kind: string;
   readonly type: string;
   readonly reason: string;
@@ -35,7 +35,7 @@ export interface Said {
 export class ActionWorld {
   readonly plane = new ControlPlane();
   readonly tally = createTally();
-  readonly said: Said[] = [];
+  readonly said: RecordedEvent[] = [];
 
   async start(
     settings: { readonly actionTtlSeconds?: number; readonly deprecatedFields?: "honour" | "ignore" } = {},

@@ -83,7 +83,7 @@ export function evaluateTemplate(template: Template, values: ContextValues): Eva
   return { ok: true, value: out + template.text.slice(from) };
 }
 
-export type Asked =
+export type ConditionResult =
   | { readonly ok: true; readonly holds: boolean }
   /** As of {@link Evaluated}. */
   | { readonly ok: false; readonly message: string };
@@ -93,7 +93,7 @@ export type Asked =
  *
  * @param progress of an `if`: without status functions in it, nothing is asked unless all went well. Absent for other fields.
  */
-export function evaluateCondition(condition: Condition, values: ContextValues, progress?: Progress): Asked {
+export function evaluateCondition(condition: Condition, values: ContextValues, progress?: Progress): ConditionResult {
   if (progress !== undefined && !condition.asksStatus && !progress.success) return { ok: true, holds: false };
   const { expression, text } = condition;
   try {

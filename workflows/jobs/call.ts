@@ -6,7 +6,7 @@ import type { WorkflowWork } from "../plan.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import { checkUsedName } from "../used-name.ts";
 import { useErrors } from "../uses.ts";
-import type { Around, JobKind } from "./kind.ts";
+import type { JobCompileContext, JobKind } from "./kind.ts";
 
 /** A job with `uses`: a Workflow, which becomes a child WorkflowRun. */
 export const callJob: JobKind<WorkflowWork> = {
@@ -21,7 +21,7 @@ export const callJob: JobKind<WorkflowWork> = {
   templates: (work) => [...work.with.values()],
 };
 
-function* compile(job: PlainJob, { path, scopes, workflow }: Around): Work<CompiledWork<WorkflowWork>> {
+function* compile(job: PlainJob, { path, scopes, workflow }: JobCompileContext): Work<CompiledWork<WorkflowWork>> {
   const { uses: name = "" } = job;
   const wrong = checkUsedName("Workflow", name, under(path, "uses"));
   if (wrong.length > 0) return { work: { kind: "workflow", workflow: name, with: new Map() }, errors: wrong };

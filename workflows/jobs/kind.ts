@@ -19,7 +19,7 @@ export interface Workflow {
 }
 
 /** What the work of a job stands in. */
-export interface Around {
+export interface JobCompileContext {
   readonly id: string;
   /** Path of the job. */
   readonly path: string;
@@ -33,7 +33,7 @@ export interface JobKind<JobWork> {
   readonly foreign: Readonly<Partial<Record<keyof PlainJob, string>>>;
   /** Whether it has the variables of the workflow. */
   readonly inheritsEnv: boolean;
-  compile(spec: PlainJob, around: Around): Work<CompiledWork<JobWork>>;
+  compile(spec: PlainJob, around: JobCompileContext): Work<CompiledWork<JobWork>>;
   /** All texts of it that may have expressions, without those of its steps. */
   templates(work: JobWork): readonly Template[];
 }

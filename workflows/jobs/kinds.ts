@@ -5,7 +5,7 @@ import type { PlainJob } from "../plain/model.ts";
 import type { JobPlan, StepsWork } from "../plan.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import { callJob } from "./call.ts";
-import type { Around, JobKind } from "./kind.ts";
+import type { JobCompileContext, JobKind } from "./kind.ts";
 import { stepsJob } from "./steps.ts";
 
 type JobWork = JobPlan["work"];
@@ -25,7 +25,7 @@ export const jobKind = (work: JobWork): JobKind<JobWork> => byWork[work.kind];
 const nothing: StepsWork = { kind: "steps", runsOn: { text: "", expressions: [] }, steps: [] };
 
 /** Compiles what a job does. */
-export function* compileJobWork(spec: PlainJob, around: Around): Work<CompiledWork<JobWork>> {
+export function* compileJobWork(spec: PlainJob, around: JobCompileContext): Work<CompiledWork<JobWork>> {
   const { id, path } = around;
   const [field, ...more] = fields.filter((key) => spec[key] !== undefined);
   const advice = "Write exactly one of steps and uses.";

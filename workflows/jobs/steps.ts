@@ -8,7 +8,7 @@ import type { StepPlan, StepsWork } from "../plan.ts";
 import { checkArtifacts } from "../references.ts";
 import { runtimeFor, runtimeName } from "../runtime-name.ts";
 import type { CompiledWork } from "../steps/kind.ts";
-import type { Around, JobKind } from "./kind.ts";
+import type { JobCompileContext, JobKind } from "./kind.ts";
 
 /** A job with `steps`: a chain of them on one Runtime. */
 export const stepsJob: JobKind<StepsWork> = {
@@ -18,7 +18,7 @@ export const stepsJob: JobKind<StepsWork> = {
   templates: ({ runsOn }) => [runsOn],
 };
 
-function* compile(job: PlainJob, { id, path, scopes, workflow }: Around): Work<CompiledWork<StepsWork>> {
+function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileContext): Work<CompiledWork<StepsWork>> {
   const { jobs, graph, where, uses } = workflow;
   const specs = job.steps ?? [];
   const errors: FieldError[] = [];

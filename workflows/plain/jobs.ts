@@ -8,7 +8,7 @@ import { serviceStep } from "../github/services.ts";
 import { Uploads } from "../github/uploads.ts";
 import { buildGraph } from "../graph.ts";
 import { closed, hasForm, type PlainJob } from "./model.ts";
-import { type Around, plainSteps, plainTimeout } from "./steps.ts";
+import { type NormalizeContext, plainSteps, plainTimeout } from "./steps.ts";
 
 const env = Type.Optional(Type.Record(Type.String(), Type.Unknown()));
 const image = Type.String({ minLength: 1, maxLength: 1024 });
@@ -46,7 +46,7 @@ export function plainJobs(
   return Object.fromEntries(plain);
 }
 
-function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: Around): PlainJob {
+function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: NormalizeContext): PlainJob {
   const { path, errors } = around;
   const at = (...below: string[]) => ({ path: under(path, ...below), errors });
   const needs = typeof written === "string" || hasForm(Needs, written, at("needs")) ? listed(written) : [];

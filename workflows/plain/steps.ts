@@ -7,7 +7,7 @@ import { nameSteps } from "../github/step-names.ts";
 import { stagedAt, type Uploads } from "../github/uploads.ts";
 import type { PlainStep } from "./model.ts";
 
-export interface Around {
+export interface NormalizeContext {
   /** Of the job or Action. */
   readonly path: string;
   readonly errors: FieldError[];
@@ -19,7 +19,7 @@ export interface Around {
 const identifier = new RegExp(identifierPattern);
 
 /** Steps with a name each, their defaults, and scripts for the actions that are built in. */
-export function plainSteps(steps: readonly StepSpec[], around: Around): PlainStep[] {
+export function plainSteps(steps: readonly StepSpec[], around: NormalizeContext): PlainStep[] {
   const given = steps.map(({ id, name = "" }) => id ?? (identifier.test(name) ? name : undefined));
   const { names } = nameSteps(steps, given);
   const all = steps.map((step, index) => {
@@ -38,7 +38,7 @@ export function plainSteps(steps: readonly StepSpec[], around: Around): PlainSte
 }
 
 /** `timeout-minutes` of a job or step as `timeout`. */
-export function plainTimeout(spec: Pick<StepSpec, "timeout" | "timeout-minutes">, { path, errors }: Around) {
+export function plainTimeout(spec: Pick<StepSpec, "timeout" | "timeout-minutes">, { path, errors }: NormalizeContext) {
   const written = spec["timeout-minutes"];
   if (written === undefined) return {};
   if (spec.timeout !== undefined)
@@ -47,7 +47,7 @@ export function plainTimeout(spec: Pick<StepSpec, "timeout" | "timeout-minutes">
 }
 
 /** The step, and what its action leaves for the end of the job. */
-function asScripts(step: PlainStep, { path, errors, job }: Around): [PlainStep, ...PlainStep[]] {
+function asScripts(step: PlainStep, { path, errors, job }: NormalizeContext): [PlainStep, ...PlainStep[]] {
   const { uses = "", with: inputs, ...rest } = step;
   const action = builtInOf(uses);
   if (action === undefined || job === undefined) return [step];

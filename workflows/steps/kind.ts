@@ -7,7 +7,7 @@ import type { Language } from "../script/language.ts";
 import type { Uses } from "../uses.ts";
 
 /** What the work of a step stands in. */
-export interface Around {
+export interface StepCompileContext {
   readonly scopes: Pick<StepScopes, "rest">;
   /** Path of the step. */
   readonly path: string;
@@ -27,7 +27,7 @@ export interface StepKind<Work> {
   readonly foreign: Readonly<Partial<Record<keyof StepSpec, string>>>;
   /** Its `type` for node field selectors. */
   readonly node: "Step" | "Gate";
-  compile(spec: StepSpec, around: Around): CompiledWork<Work>;
+  compile(spec: StepSpec, around: StepCompileContext): CompiledWork<Work>;
   /** All texts of it that may have expressions. */
   templates(work: Work): readonly Template[];
   /** Steps that it consists of: the status lists them below it. */

@@ -4,7 +4,7 @@ import { foreignErrors, listOf } from "../field-error.ts";
 import { noScript, type StepPlan } from "../plan.ts";
 import { actionStep } from "./action.ts";
 import { gateStep } from "./gate.ts";
-import type { Around, CompiledWork, StepKind } from "./kind.ts";
+import type { CompiledWork, StepCompileContext, StepKind } from "./kind.ts";
 import { scriptStep } from "./script.ts";
 
 type Work = StepPlan["work"];
@@ -25,7 +25,7 @@ export function stepKind<W extends Work>(work: W): StepKind<W> {
 }
 
 /** Compiles what a step does. */
-export function compileWork(spec: StepSpec, around: Around): CompiledWork<Work> {
+export function compileWork(spec: StepSpec, around: StepCompileContext): CompiledWork<Work> {
   const { path } = around;
   const [field, ...more] = fields.filter((key) => spec[key] !== undefined);
   const advice = "Write exactly one of run, uses and suspend.";

@@ -5,7 +5,7 @@ import { type FieldError, listOf, under } from "../field-error.ts";
 import type { ScriptWork, Shell } from "../plan.ts";
 import { compileScript } from "../script/compile-script.ts";
 import { languageOf } from "../script/language.ts";
-import type { Around, CompiledWork, StepKind } from "./kind.ts";
+import type { CompiledWork, StepCompileContext, StepKind } from "./kind.ts";
 
 /** Names of `shell`. */
 export const shells = ["bash", "sh", "python", "node"] as const satisfies readonly Shell[];
@@ -27,7 +27,7 @@ export const scriptStep: StepKind<ScriptWork> = {
   steps: () => [],
 };
 
-function compileRun({ run: text = "", shell }: StepSpec, around: Around): CompiledWork<ScriptWork> {
+function compileRun({ run: text = "", shell }: StepSpec, around: StepCompileContext): CompiledWork<ScriptWork> {
   const { path: step, scopes, runtime } = around;
   const path = under(step, "run");
   const known = shells.find((name) => name === shell);

@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { type Ask, type LogTopic, loginExpiredCode, type Selection, type Told } from "#console/protocol.ts";
+import { type Ask, type LogTopic, loginExpiredCode, type Selection, type ServerMessage } from "#console/protocol.ts";
 import { after } from "../browser/clock.ts";
 import { checkSession, session } from "./session.ts";
 
@@ -13,7 +13,7 @@ const retryMs = 5000;
 interface Topic {
   /** What is asked for now; a log goes on where it broke. */
   ask(): { readonly watch: Selection } | { readonly log: LogTopic };
-  heard(told: Told): void;
+  heard(told: ServerMessage): void;
   /** The connection broke and is there again: everything is told anew. */
   again(): void;
 }
@@ -76,7 +76,7 @@ function connect(): void {
   };
   next.onmessage = ({ data }) => {
     if (socket !== next) return;
-    const told = JSON.parse(String(data)) as Told;
+    const told = JSON.parse(String(data)) as ServerMessage;
     const topic = topics.get(told.id);
     if (told.error?.code === 401) {
       void checkSession();

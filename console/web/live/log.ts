@@ -1,7 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { LogItem } from "#api/log-api.ts";
 import type { ApiStatus } from "#api/meta.ts";
-import type { LogTopic, Told } from "#console/protocol.ts";
+import type { LogTopic, ServerMessage } from "#console/protocol.ts";
 import { after } from "../browser/clock.ts";
 import { follow } from "./connection.ts";
 
@@ -59,7 +59,7 @@ export function useLog(topic: LogTopic | undefined): Log {
     const reader = new LineReader();
     let cursor: string | undefined;
     let version = 0;
-    let last: Pick<Told, "end" | "error"> = {};
+    let last: Pick<ServerMessage, "end" | "error"> = {};
     let cancel: (() => void) | undefined;
     const publish = () => {
       cancel = undefined;

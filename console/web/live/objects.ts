@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import type { ApiStatus, KubeObject } from "#api/meta.ts";
-import type { Selection, Told } from "#console/protocol.ts";
+import type { Selection, ServerMessage } from "#console/protocol.ts";
 import { after } from "../browser/clock.ts";
 import { follow } from "./connection.ts";
 
@@ -30,7 +30,7 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
     const selected = JSON.parse(key) as Selection;
     const objects = new Map<string, T>();
     let synced = false;
-    /** Told since the connection was made again; what is not among it is gone. */
+    /** ServerMessage since the connection was made again; what is not among it is gone. */
     let anew: Set<string> | undefined;
     let error: ApiStatus | undefined;
     let cancel: (() => void) | undefined;
@@ -44,7 +44,7 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
       again: () => {
         anew = new Set();
       },
-      heard(told: Told) {
+      heard(told: ServerMessage) {
         for (const object of (told.set ?? []) as T[]) {
           const { namespace = "", name } = object.metadata;
           objects.set(`${namespace}/${name}`, object);

@@ -1,16 +1,16 @@
 import { useEffect, useState } from "preact/hooks";
-import type { Rights } from "#console/protocol.ts";
+import type { Permissions } from "#console/protocol.ts";
 import { ask, pathTo } from "../browser/api.ts";
 
-const none: Rights = { act: false, start: false };
+const none: Permissions = { act: false, start: false };
 
 /** What whoever looks may do in a namespace. Not known is not allowed; the API server would say no anyway. */
-export function useRights(namespace: string): Rights {
+export function useRights(namespace: string): Permissions {
   const [rights, setRights] = useState(none);
   useEffect(() => {
     let isOver = false;
     setRights(none);
-    ask<Rights>("GET", pathTo("rights", namespace)).then(
+    ask<Permissions>("GET", pathTo("rights", namespace)).then(
       (answer) => !isOver && setRights(answer),
       () => {},
     );

@@ -4,12 +4,12 @@ import { passedStates, reachable } from "#machines/lib/reach.ts";
 import { curve, type Edge } from "./job-graph.ts";
 
 /** How a state stands to the one that an object is in. */
-export type Standing = "now" | "passed" | "ahead" | "out";
+export type StateRelation = "now" | "passed" | "ahead" | "out";
 
 export interface PlacedState {
   readonly name: string;
   readonly description: string;
-  readonly standing: Standing;
+  readonly standing: StateRelation;
   readonly x: number;
   readonly y: number;
   readonly width: number;
@@ -48,7 +48,7 @@ export function placeChart(
   const steps = new Set([certain, seen].flatMap((way) => way.slice(1).map((to, index) => `${way[index]} ${to}`)));
   const passed = new Set([...certain, ...seen]);
   const ahead = reachable(model, state, () => true);
-  const standingOf = (name: string): Standing =>
+  const standingOf = (name: string): StateRelation =>
     name === state ? "now" : passed.has(name) ? "passed" : ahead.has(name) ? "ahead" : "out";
   const graph = new Graph().setGraph({ rankdir: "LR", nodesep: 20, ranksep: 48, marginx: 6, marginy: 6 });
   graph.setDefaultEdgeLabel(() => ({}));

@@ -12,7 +12,7 @@ import { Ago } from "../parts/time.tsx";
 import { runColumns } from "./runs.tsx";
 import { Meter, slotsOf } from "./runtimes.tsx";
 
-interface Place {
+interface RuntimePageProps {
   readonly namespace: string;
   readonly name: string;
 }
@@ -21,7 +21,7 @@ interface Place {
 const notOver = ["Succeeded", "Failed", "Timeout", "Cancelled"].map((phase) => `status.phase!=${phase}`);
 
 /** One Runtime: its Pods with what runs on each, and the queue. */
-export function RuntimePage({ namespace, name }: Place) {
+export function RuntimePage({ namespace, name }: RuntimePageProps) {
   return (
     <ObjectPage<Runtime> resource="runtimes" namespace={namespace} name={name}>
       {(runtime) => (
@@ -62,7 +62,7 @@ export function RuntimePage({ namespace, name }: Place) {
   );
 }
 
-function Work({ namespace, name, slots }: Place & { readonly slots: number }) {
+function Work({ namespace, name, slots }: RuntimePageProps & { readonly slots: number }) {
   const pods = useObjects<Pod>({ resource: "pods", namespace, labelSelector: `${labels.runtime}=${name}` });
   const fieldSelector = [`spec.runtime=${name}`, ...notOver].join(",");
   const runs = useObjects<Run>({ resource: "runs", namespace, fieldSelector });

@@ -21,7 +21,7 @@ import { Ago, Lasted } from "../parts/time.tsx";
 import { Artifacts, Outputs } from "../parts/values.tsx";
 import { Why } from "../parts/why.tsx";
 
-interface Place {
+interface WorkflowRunPageProps {
   readonly namespace: string;
   readonly name: string;
   readonly job?: string;
@@ -29,7 +29,7 @@ interface Place {
 }
 
 /** One WorkflowRun, live: its jobs as a graph, the steps of one of them, and their logs. */
-export function WorkflowRunPage(place: Place) {
+export function WorkflowRunPage(place: WorkflowRunPageProps) {
   const { namespace, name } = place;
   return (
     <ObjectPage<WorkflowRun> resource="workflowruns" namespace={namespace} name={name}>
@@ -40,7 +40,7 @@ export function WorkflowRunPage(place: Place) {
 
 const noJobs: Readonly<Record<string, JobStatus>> = {};
 
-function Whole({ run, namespace, name, job, step }: Place & { readonly run: WorkflowRun }) {
+function Whole({ run, namespace, name, job, step }: WorkflowRunPageProps & { readonly run: WorkflowRun }) {
   const { metadata, status } = run;
   const plan = usePlan(namespace, name);
   const planned = plan ?? [];

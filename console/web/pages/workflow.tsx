@@ -10,13 +10,13 @@ import { Behind } from "../parts/detail-tabs.tsx";
 import { Field } from "../parts/field.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 
-interface Place {
+interface WorkflowPageProps {
   readonly namespace: string;
   readonly name: string;
 }
 
 /** One Workflow, with a form that starts it. */
-export function WorkflowPage({ namespace, name }: Place) {
+export function WorkflowPage({ namespace, name }: WorkflowPageProps) {
   return (
     <ObjectPage<Workflow> resource="workflows" namespace={namespace} name={name}>
       {({ metadata, spec }) => (
@@ -46,7 +46,7 @@ export function WorkflowPage({ namespace, name }: Place) {
 
 type Inputs = NonNullable<Workflow["spec"]["inputs"]>;
 
-function Start({ namespace, name, inputs = {} }: Place & { readonly inputs: Inputs | undefined }) {
+function Start({ namespace, name, inputs = {} }: WorkflowPageProps & { readonly inputs: Inputs | undefined }) {
   const { route } = useLocation();
   const { start } = useRights(namespace);
   const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });

@@ -11,13 +11,13 @@ import { Ago } from "../parts/time.tsx";
 import { Why } from "../parts/why.tsx";
 import { runColumns } from "./runs.tsx";
 
-interface Place {
+interface WorkspacePageProps {
   readonly namespace: string;
   readonly name: string;
 }
 
 /** One workspace, and who holds it. */
-export function WorkspacePage({ namespace, name }: Place) {
+export function WorkspacePage({ namespace, name }: WorkspacePageProps) {
   return (
     <ObjectPage<PersistentWorkspace> resource="persistentworkspaces" namespace={namespace} name={name}>
       {({ metadata, spec, status }) => {
@@ -60,7 +60,7 @@ export function WorkspacePage({ namespace, name }: Place) {
   );
 }
 
-function Holders({ namespace, name, runtime }: Place & { readonly runtime: string }) {
+function Holders({ namespace, name, runtime }: WorkspacePageProps & { readonly runtime: string }) {
   const { objects, synced, error } = useObjects<Run>({
     resource: "runs",
     namespace,

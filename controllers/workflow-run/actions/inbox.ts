@@ -16,7 +16,7 @@ export interface Inbox {
 }
 
 /** The side of the workflow controller that deals with WorkflowAction objects. */
-export interface ActionDesk {
+export interface ActionInbox {
   /** Whether anything is to be done, as far as the caches know. */
   isBusy(run: WorkflowRun): boolean;
   /** UIDs of the actions that wait for a pass, as far as the caches know. */
@@ -34,7 +34,7 @@ export interface ActionDesk {
   forget(runUid: string): void;
 }
 
-export function createActionDesk(deps: ControllerDeps, informers: Informers): ActionDesk {
+export function createActionDesk(deps: ControllerDeps, informers: Informers): ActionInbox {
   const runs = deps.client.of(workflowRuns);
   const answering = createAnswering(deps, informers);
   const decided = answersWithoutTarget(informers);

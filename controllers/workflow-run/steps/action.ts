@@ -15,7 +15,7 @@ import {
   type StepMover,
   stepCourse,
 } from "./chain.ts";
-import { actionPlace, type StepPlace } from "./context.ts";
+import { actionPlace, type StepListContext } from "./context.ts";
 import { actionDeadline, observeAction } from "./observe-action.ts";
 
 /** The steps of an Action: a chain in a chain. */
@@ -23,7 +23,7 @@ export const actionMover: StepMover<ActionWork> = { advance: advanceAction, dead
 
 function advanceAction(
   chain: Chain,
-  place: StepPlace,
+  place: StepListContext,
   plan: StepPlan & { readonly work: ActionWork },
   old: StepStatus,
 ): AdvancedStep {

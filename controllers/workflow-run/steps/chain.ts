@@ -10,7 +10,7 @@ import { type Budget, shortMessage } from "../budget.ts";
 import { type Course, progressOfEnding } from "../cleanup.ts";
 import { asks, holds, notMet, progressOfSteps } from "../conditions.ts";
 import type { JobContext } from "../job-context.ts";
-import { outerValues, ownValues, type StepPlace } from "./context.ts";
+import { outerValues, ownValues, type StepListContext } from "./context.ts";
 
 /** An effect of a step; `parent` is the step that uses the Action whose step it is. */
 export type PlacedEffect = StepEffect & { readonly parent?: string };
@@ -34,7 +34,7 @@ export interface Chain {
   readonly isAboutToEnd: boolean;
   readonly budget: Budget;
   /** Moves the steps that a step consists of. */
-  readonly advance: (chain: Chain, begin: StepPlace) => AdvancedSteps;
+  readonly advance: (chain: Chain, begin: StepListContext) => AdvancedSteps;
 }
 
 export interface AdvancedStep {
@@ -46,20 +46,25 @@ export interface AdvancedStep {
 /** How steps of one kind move. */
 export interface StepMover<Work> {
   /** One pass over a step that has not ended, by its own machine. */
-  advance(chain: Chain, place: StepPlace, plan: StepPlan & { readonly work: Work }, old: StepStatus): AdvancedStep;
+  advance(
+    chain: Chain,
+    place: StepListContext,
+    plan: StepPlan & { readonly work: Work },
+    old: StepStatus,
+  ): AdvancedStep;
   /** When something is due by the clock, in milliseconds since the epoch. */
   deadline(plan: StepPlan, step: StepStatus): number | undefined;
 }
 
 /** The job, with a step of it as this pass has left it. */
-export function jobWith({ job }: Chain, place: StepPlace, step?: StepStatus): JobStatus {
+export function jobWith({ job }: Chain, place: StepListContext, step?: StepStatus): JobStatus {
   if (place.parent !== undefined) return job;
   const steps = place.steps.map((each) => (each.name === step?.name ? step : each));
   return { ...job, steps };
 }
 
 /** Nothing begins in a job that waits for a place or a gate, or is about to end, and in a run that is suspended. */
-export function hasTurn(chain: Chain, place: StepPlace, plan: StepPlan): boolean {
+export function hasTurn(chain: Chain, place: StepListContext, plan: StepPlan): boolean {
   const { context, job, course, isAboutToEnd } = chain;
   if ((job.phase !== "Running" && job.phase !== "Stopping") || course === "ends" || context.isSuspended) return false;
   // What would not run anyway is skipped, so that a job which is through keeps its own result.
@@ -67,7 +72,7 @@ export function hasTurn(chain: Chain, place: StepPlace, plan: StepPlan): boolean
 }
 
 /** What becomes of one step of a chain: of a job that must end, those go on that clean up. */
-export function stepCourse({ job, course }: Chain, place: StepPlace, plan: StepPlan): Course {
+export function stepCourse({ job, course }: Chain, place: StepListContext, plan: StepPlan): Course {
   if (course !== "cleans up" || plan.if?.asksStatus !== true) return course;
   const asked = asks(plan.if, () => outerValues(place), progressOfEnding(job));
   return asked.ok && asked.holds ? "goes on" : course;
@@ -79,7 +84,7 @@ export type Refusal =
 
 /** That a step cannot start now, by its `continue-on-error` without harm for the job. */
 export function cannotStart(
-  place: StepPlace,
+  place: StepListContext,
   plan: StepPlan,
   why: { readonly reason: CannotStartReason; readonly message: string; readonly now: number },
 ): Refusal & { readonly type: "CANNOT_START" } {
@@ -92,7 +97,7 @@ export function cannotStart(
 }
 
 /** Why a step does not run although it is its turn: its `if`, or that of the missing one, a bad step before it. */
-export function refusal({ context, job, course }: Chain, place: StepPlace, plan: StepPlan): Refusal | undefined {
+export function refusal({ context, job, course }: Chain, place: StepListContext, plan: StepPlan): Refusal | undefined {
   const { now } = context;
   const isEnding = course === "cleans up";
   // Nobody is asked for leave in a job that must end.

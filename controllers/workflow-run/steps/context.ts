@@ -14,7 +14,7 @@ export type Values =
   | { readonly ok: false; readonly message: string };
 
 /** Where steps stand: in a job, or in the Action that a step of a job uses. What few passes ask for is computed when it is asked for. */
-export interface StepPlace {
+export interface StepListContext {
   readonly plans: readonly StepPlan[];
   readonly steps: readonly StepStatus[];
   /** The step that uses the Action. */
@@ -28,7 +28,7 @@ export interface StepPlace {
 }
 
 /** The steps of a job. */
-export function jobPlace(context: JobContext, job: JobStatus): StepPlace {
+export function jobPlace(context: JobContext, job: JobStatus): StepListContext {
   return {
     plans: stepsOf(context.job),
     steps: job.steps ?? [],
@@ -43,7 +43,7 @@ export function placeOf(
   context: JobContext,
   job: JobStatus,
   { step, parent }: { readonly step: string; readonly parent?: string },
-): { readonly place: StepPlace; readonly plan: StepPlan } | undefined {
+): { readonly place: StepListContext; readonly plan: StepPlan } | undefined {
   const outer = jobPlace(context, job);
   const user = outer.plans.find(({ name }) => name === parent);
   const status = outer.steps.find(({ name }) => name === parent);
@@ -64,7 +64,12 @@ function resultSoFar({ phase, reason, steps = [] }: JobStatus): Result {
 }
 
 /** The steps of the Action that a step uses. It sees what `with` hands over, and nothing else of the job. */
-export function actionPlace(outer: StepPlace, parent: StepPlan, work: ActionWork, status: StepStatus): StepPlace {
+export function actionPlace(
+  outer: StepListContext,
+  parent: StepPlan,
+  work: ActionWork,
+  status: StepStatus,
+): StepListContext {
   const { plan } = work;
   const values = once(() => actionValues(outer, parent, work));
   const env = once((): EnvResult => {
@@ -79,7 +84,7 @@ export function actionPlace(outer: StepPlace, parent: StepPlan, work: ActionWork
   return { plans: plan.steps, steps: status.steps ?? [], parent, values, env, inherited };
 }
 
-function actionValues(outer: StepPlace, parent: StepPlan, { plan, action, with: given }: ActionWork): Values {
+function actionValues(outer: StepListContext, parent: StepPlan, { plan, action, with: given }: ActionWork): Values {
   const values = ownValues(outer, parent);
   if (!values.ok) return values;
   const texts: [string, string][] = [];
@@ -95,7 +100,7 @@ function actionValues(outer: StepPlace, parent: StepPlan, { plan, action, with: 
 }
 
 /** The variables of a step, with those of what is around it. */
-export function stepEnv(place: StepPlace, step: StepPlan): EnvResult {
+export function stepEnv(place: StepListContext, step: StepPlan): EnvResult {
   const outer = place.env();
   if (!outer.ok || step.env.size === 0) return outer;
   const values = stepValues(place, outer.env);
@@ -103,18 +108,18 @@ export function stepEnv(place: StepPlace, step: StepPlan): EnvResult {
 }
 
 /** What the `if` of a step can see: the variables around it, and not its own. */
-export function outerValues(place: StepPlace): Values {
+export function outerValues(place: StepListContext): Values {
   const env = place.env();
   return env.ok ? stepValues(place, env.env) : env;
 }
 
 /** What `run`, `with` and everything else of a step can see. */
-export function ownValues(place: StepPlace, step: StepPlan): Values {
+export function ownValues(place: StepListContext, step: StepPlan): Values {
   const env = stepEnv(place, step);
   return env.ok ? stepValues(place, env.env) : env;
 }
 
-function stepValues(place: StepPlace, env: Env): Values {
+function stepValues(place: StepListContext, env: Env): Values {
   const known = place.values();
   return known.ok ? { ok: true, values: { ...known.values, env, steps: stepsValues(place.steps) } } : known;
 }

@@ -3,7 +3,7 @@ import { settle } from "#machines/lib/settle.ts";
 import { restoreStepGate, stepGateMachine, stepGateStatus } from "#machines/step-gate.ts";
 import type { GateWork, StepPlan } from "#workflows/plan.ts";
 import { type AdvancedStep, type Chain, hasTurn, refusal, type StepMover } from "./chain.ts";
-import type { StepPlace } from "./context.ts";
+import type { StepListContext } from "./context.ts";
 import { gateDeadline, observeGate, observeGateTurn } from "./observe-gate.ts";
 
 /** A gate: it waits for a Resume, or for its time. */
@@ -11,7 +11,7 @@ export const gateMover: StepMover<GateWork> = { advance: advanceGate, deadline: 
 
 function advanceGate(
   chain: Chain,
-  place: StepPlace,
+  place: StepListContext,
   plan: StepPlan & { readonly work: GateWork },
   old: StepStatus,
 ): AdvancedStep {

@@ -9,15 +9,15 @@ import type { Course } from "../cleanup.ts";
 import { holds } from "../conditions.ts";
 import { type JobContext, whyGone, workspaceOf } from "../job-context.ts";
 import { hasStopped, leftBehind, observeSum } from "../work/observe-chain.ts";
-import { ownValues, type StepPlace } from "./context.ts";
+import { ownValues, type StepListContext } from "./context.ts";
 
 /** A step that uses an Action, and what its decisions look at. */
 export interface ActionContext {
   readonly context: JobContext;
   readonly job: JobStatus;
   /** Where the step stands, and where the steps of the Action do. */
-  readonly place: StepPlace;
-  readonly inner: StepPlace;
+  readonly place: StepListContext;
+  readonly inner: StepListContext;
   readonly plan: StepPlan;
   readonly work: ActionWork;
   /** Whether the step is to end. */

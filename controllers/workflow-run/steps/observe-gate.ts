@@ -4,10 +4,10 @@ import type { StepGateEvent } from "#machines/step-gate.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { gateOutputs } from "#workflows/gate-outputs.ts";
 import type { GateWork, StepPlan } from "#workflows/plan.ts";
-import { ownValues, type StepPlace } from "./context.ts";
+import { ownValues, type StepListContext } from "./context.ts";
 
 /** What is due for a gate whose turn it is. */
-export function observeGateTurn(place: StepPlace, plan: StepPlan, work: GateWork, now: number): StepGateEvent {
+export function observeGateTurn(place: StepListContext, plan: StepPlan, work: GateWork, now: number): StepGateEvent {
   const deadline = work.durationMs === undefined ? {} : { deadline: timestamp(now + work.durationMs) };
   if (work.message === undefined) return { type: "START", ...deadline, now };
   const values = ownValues(place, plan);

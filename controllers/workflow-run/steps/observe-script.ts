@@ -13,14 +13,14 @@ import { type JobContext, whyGone, workspaceOf } from "../job-context.ts";
 import { messageOf } from "../waiting.ts";
 import { firstSeen, observeAbsence, sightingDelayMs } from "../work/observe-child.ts";
 import { cannotStart } from "./chain.ts";
-import { ownValues, type StepPlace } from "./context.ts";
+import { ownValues, type StepListContext } from "./context.ts";
 
 /** One step that is a script, and what its decisions look at. */
 export interface StepContext {
   readonly context: JobContext;
   /** The job as this pass has left it. */
   readonly job: JobStatus;
-  readonly place: StepPlace;
+  readonly place: StepListContext;
   readonly plan: StepPlan;
   /** The step as the API server has it; only what it names can be missing there. */
   readonly stored: Pick<StepStatus, "runName"> | undefined;

@@ -5,13 +5,13 @@ import { restoreStep, stepMachine, stepStatus } from "#machines/step.ts";
 import type { ScriptWork, StepPlan } from "#workflows/plan.ts";
 import type { JobContext } from "../job-context.ts";
 import { type AdvancedStep, type Chain, hasTurn, jobWith, refusal, type StepMover, stepCourse } from "./chain.ts";
-import type { StepPlace } from "./context.ts";
+import type { StepListContext } from "./context.ts";
 import { observeRun, observeTurn, type StepContext } from "./observe-script.ts";
 
 /** A script: one child Run. */
 export const scriptMover: StepMover<ScriptWork> = { advance: advanceRun, deadline: () => undefined };
 
-function advanceRun(chain: Chain, place: StepPlace, plan: StepPlan, old: StepStatus): AdvancedStep {
+function advanceRun(chain: Chain, place: StepListContext, plan: StepPlan, old: StepStatus): AdvancedStep {
   const { context, budget, stored } = chain;
   // The job with these steps: those of an Action are inside one of its own.
   const job = jobWith(chain, place);

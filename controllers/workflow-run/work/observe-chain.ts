@@ -8,12 +8,12 @@ import type { Template } from "#workflows/expressions/compile.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
 import { type Budget, noRoom } from "../budget.ts";
 import type { Course } from "../cleanup.ts";
-import { outerValues, type StepPlace } from "../steps/context.ts";
+import { outerValues, type StepListContext } from "../steps/context.ts";
 
 /** What the end of a chain looks at. */
 export interface ChainEnd {
   /** Where its steps stand. */
-  readonly place: StepPlace;
+  readonly place: StepListContext;
   /** As they are declared. */
   readonly outputs: ReadonlyMap<string, Template>;
   /** Whether its failure counts. */

@@ -1,8 +1,8 @@
 import { podPaths, podVolumes } from "#api/pod-layout.ts";
-import type { StorePlace } from "#stores/descriptor.ts";
+import type { StoreDescriptor } from "#stores/descriptor.ts";
 
 /** A directory on a volume that Pods share. */
-export const filesystemPlace: StorePlace = {
+export const filesystemPlace: StoreDescriptor = {
   container: "claim",
   containerOf: ({ filesystem }) => filesystem?.volumeClaimName,
   describe: ({ filesystem }) => `claim ${filesystem?.volumeClaimName}`,

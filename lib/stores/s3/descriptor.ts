@@ -2,7 +2,7 @@ import { stableJson } from "#api/json.ts";
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { podPaths, podVolumes } from "#api/pod-layout.ts";
-import type { StorePlace } from "#stores/descriptor.ts";
+import type { StoreDescriptor } from "#stores/descriptor.ts";
 
 export type BucketSpec = NonNullable<ArtifactStoreSpec["s3"]>;
 
@@ -10,7 +10,7 @@ export type BucketSpec = NonNullable<ArtifactStoreSpec["s3"]>;
 export const prefixOf = (s3: BucketSpec | undefined): string => (s3?.prefix ?? "").replace(/^\/+|\/+$/g, "");
 
 /** A bucket. */
-export const s3Place: StorePlace = {
+export const s3Place: StoreDescriptor = {
   container: "bucket",
   containerOf: ({ s3 }) => s3?.bucket,
   describe({ s3 }) {

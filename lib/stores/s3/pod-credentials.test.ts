@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { systemClock } from "#kube/system.ts";
-import { mayHeal } from "#stores/port.ts";
+import { isRetryable } from "#stores/port.ts";
 import { stream } from "#stores/testing/streams.ts";
 import { ScriptedS3 } from "#test/support/s3/scripted-server.ts";
 import { bucket } from "#test/support/s3/versitygw.ts";
@@ -53,7 +53,7 @@ function openStore() {
       () => ({ signer: /Credential=([^/]+)/.exec(s3.requests.at(-1)?.headers.authorization ?? "")?.[1] }),
       (error: Error) => {
         expect(error.message).not.toContain(token);
-        return { isRetryable: mayHeal(error), message: error.message };
+        return { isRetryable: isRetryable(error), message: error.message };
       },
     );
 }

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { readAll } from "#files/bytes.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import { encodeOwner } from "#stores/owner.ts";
-import { mayHeal, type Store, StoreUnavailableError } from "#stores/port.ts";
+import { isRetryable, type Store, StoreUnavailableError } from "#stores/port.ts";
 import { storeContract } from "#stores/testing/contract.ts";
 import { stream } from "#stores/testing/streams.ts";
 import { refusal } from "#test/support/s3/objects.ts";
@@ -78,7 +78,7 @@ describe("faults", () => {
     expect(error).toBeInstanceOf(StoreUnavailableError);
     expect(error.message).toMatch(message);
     expect(error.message).not.toContain(keys.AWS_ACCESS_KEY_ID);
-    expect([mayHeal(error), s3.objects.has(key), s3.uploads.size]).toEqual([heals, false, 0]);
+    expect([isRetryable(error), s3.objects.has(key), s3.uploads.size]).toEqual([heals, false, 0]);
   });
 
   test("a bucket that is missing is not taken for an artifact that is", async () => {
@@ -88,7 +88,7 @@ describe("faults", () => {
 
   test("a completion that fails inside a 200 has stored nothing", async () => {
     s3.fail("CompleteMultipartUpload", refusal(200, "InternalError"));
-    expect(mayHeal(await failureOf(put(open(), twoParts)))).toBe(true);
+    expect(isRetryable(await failureOf(put(open(), twoParts)))).toBe(true);
     expect(s3.uploads.size).toBe(0);
   });
 
@@ -98,7 +98,7 @@ describe("faults", () => {
     const read = open({ stallMs: 100 })
       .open(ref)
       .then((artifact) => readAll(artifact.read()));
-    expect(mayHeal(await failureOf(read))).toBe(true);
+    expect(isRetryable(await failureOf(read))).toBe(true);
   });
 
   test("a wrong clock is set by the time of the server", async () => {

@@ -12,7 +12,7 @@ export interface Rule {
   check(self: unknown, oldSelf: unknown, path: string): FieldError | undefined;
 }
 
-interface Place {
+interface RuleScope {
   readonly path: string;
   readonly type: CelType;
   /** For messages: `object`, `string`, ... */
@@ -23,7 +23,7 @@ interface Place {
 }
 
 /** @throws Error that names the path of a rule that cannot be used. */
-export function compileRules(rules: readonly ValidationRule[], place: Place): Rule[] {
+export function compileRules(rules: readonly ValidationRule[], place: RuleScope): Rule[] {
   return rules.map((rule, index) =>
     compileRule(rule, { ...place, path: `${place.path}.x-kubernetes-validations[${index}]` }),
   );
@@ -31,7 +31,7 @@ export function compileRules(rules: readonly ValidationRule[], place: Place): Ru
 
 const reasons = new Set(["FieldValueInvalid", "FieldValueForbidden", "FieldValueRequired", "FieldValueDuplicate"]);
 
-function compileRule(rule: ValidationRule, place: Place): Rule {
+function compileRule(rule: ValidationRule, place: RuleScope): Rule {
   const { path } = place;
   if (typeof rule.rule !== "string" || rule.rule.trim() === "")
     throw new Error(`${path}.rule: Required value: rule is required`);
@@ -101,7 +101,7 @@ function compileAs(
   return program;
 }
 
-function checkFieldPath(text: string, path: string, place: Place): string {
+function checkFieldPath(text: string, path: string, place: RuleScope): string {
   if (!/^(?:\.[A-Za-z_][A-Za-z0-9_-]*|\['[^']+'\])+$/.test(text)) {
     throw new Error(`${path}: Invalid value: ${JSON.stringify(text)}: must be a JSON path like .spec.name or ['a-b']`);
   }

@@ -38,7 +38,7 @@ export interface SchemaNode {
 }
 
 /** Where a node stands, for messages and for what is allowed there. */
-interface Place {
+interface SchemaLocation {
   readonly path: string;
   /** Old and new values of this place can be told to belong together. */
   readonly correlatable: boolean;
@@ -98,11 +98,11 @@ export function compileSchema(source: SchemaSource): SchemaNode {
   return compileNode(frozen, { path: "openAPIV3Schema", correlatable: true, logical: false, root: true });
 }
 
-function compileNode(source: SchemaSource, place: Place): SchemaNode {
+function compileNode(source: SchemaSource, place: SchemaLocation): SchemaNode {
   checkStructure(source, place);
   const { path } = place;
   const intOrString = source["x-kubernetes-int-or-string"] === true;
-  const below = (name: string, change: Partial<Place> = {}): Place => ({
+  const below = (name: string, change: Partial<SchemaLocation> = {}): SchemaLocation => ({
     ...place,
     ...change,
     root: false,
@@ -189,7 +189,7 @@ function typeOf(source: SchemaSource): string {
 }
 
 /** The rules of structural schemas that the API server enforces on CRDs. */
-function checkStructure(source: SchemaSource, { path, logical, root }: Place): void {
+function checkStructure(source: SchemaSource, { path, logical, root }: SchemaLocation): void {
   const fail = (problem: string): Error => new Error(`${path}${problem}`);
   for (const key of Object.keys(source)) {
     if (!known.has(key)) throw fail(`.${key}: Unsupported value: this keyword is not allowed in the schema of a CRD`);

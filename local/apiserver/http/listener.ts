@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type RequestListener, type Server, 
 import { createServer as createTlsServer } from "node:https";
 import { maxBodyBytes } from "#apiserver/decode.ts";
 import { failure } from "#kube/transport.ts";
-import { BodyRoom, type BodyShare } from "#process/byte-budget.ts";
+import { type BodyShare, ByteBudget } from "#process/byte-budget.ts";
 import type { Certificate } from "#tls/certificate.ts";
 import { type HttpAnswer, type HttpHandler, statusAnswer } from "./message.ts";
 import { serveUpgrades, type Upgrades } from "./upgrades.ts";
@@ -39,7 +39,7 @@ export async function listen(
   handler: HttpHandler,
   { port = 0, tls, upgrades, authorized = () => true }: ListenOptions = {},
 ): Promise<HttpListener> {
-  const room = new BodyRoom(bodyRoomBytes);
+  const room = new ByteBudget(bodyRoomBytes);
   const listener: RequestListener = (request, response) => {
     // Every user of the machine can connect, but only callers with the token may use the memory for bodies.
     const budget = authorized(request.headers.authorization) ? room : undefined;
@@ -80,7 +80,7 @@ async function serve(
   handler: HttpHandler,
   incoming: IncomingMessage,
   response: ServerResponse,
-  room: BodyRoom | undefined,
+  room: ByteBudget | undefined,
 ): Promise<void> {
   const gone = new AbortController();
   response.on("close", () => gone.abort());

@@ -1,6 +1,6 @@
 import type { FieldError } from "../field-errors.ts";
 import { getPath } from "../json.ts";
-import type { Draft, Kind, NameRule, ScalePaths, StoredObject, Surroundings } from "../types.ts";
+import type { Draft, HookDeps, Kind, NameRule, ScalePaths, StoredObject } from "../types.ts";
 
 /** What has to be said about a built-in kind; the rest follows. */
 export interface BuiltinKind {
@@ -27,7 +27,7 @@ export interface BuiltinKind {
   readonly resource?: string;
   admit?(draft: Draft): Draft;
   encode?(object: StoredObject): StoredObject;
-  prepareCreate?(draft: Draft, surroundings: Surroundings): void;
+  prepareCreate?(draft: Draft, surroundings: HookDeps): void;
   /** Called for the object itself after status was restored. */
   prepareUpdate?(draft: Draft, old: StoredObject): void;
   validate?(draft: Draft, old: StoredObject | undefined, subresource: string | undefined): FieldError[];

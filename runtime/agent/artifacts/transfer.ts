@@ -12,13 +12,13 @@ import { ArtifactInputError, stageInputs } from "#runtime/artifacts/stage.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
 import { revealing } from "#runtime/outputs/revealing.ts";
-import { ArtifactInvalidError, type ArtifactStore, mayHeal, StoreUnavailableError } from "#stores/port.ts";
-import { type AgentDeps, type Means, storePatienceMs } from "../deps.ts";
+import { ArtifactInvalidError, type ArtifactStore, isRetryable, StoreUnavailableError } from "#stores/port.ts";
+import { type AgentDeps, type AttemptDeps, storePatienceMs } from "../deps.ts";
 import { patiently } from "../retry.ts";
 
 /** Puts the artifact inputs of the Run in place; a store that is down is asked again until the Run is out of time. */
 export async function stage(
-  { deps, pools }: Means,
+  { deps, pools }: AttemptDeps,
   run: Run,
   layout: RunLayout,
   signal: AbortSignal,
@@ -107,7 +107,7 @@ function uploadDeadline(run: Run, now: number): number {
  * @param secrets values that must not become visible in the status, which has the names of artifacts
  */
 export async function upload(
-  { deps, pools }: Means,
+  { deps, pools }: AttemptDeps,
   run: Run,
   layout: RunLayout,
   secrets: readonly string[],
@@ -176,7 +176,7 @@ function whileStoreIsDown<T>(deps: AgentDeps, run: Run, signal: AbortSignal, wor
     clock: deps.clock,
     random: deps.random,
     signal,
-    isTransient: mayHeal,
+    isTransient: isRetryable,
     until: deadlineOf(run) ?? deps.clock.now() + storePatienceMs,
     baseMs: 200,
     maxMs: 10_000,

@@ -20,7 +20,7 @@ import { maskedLogger } from "#runtime/logs/text-mask.ts";
 import { programEnvironment } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import { collect, stage, upload } from "../artifacts/transfer.ts";
-import { killGraceMs, type Means } from "../deps.ts";
+import { type AttemptDeps, killGraceMs } from "../deps.ts";
 import { loadFailure } from "../functions/create.ts";
 import { AttemptLog } from "../logs/attempt-log.ts";
 import { patiently } from "../retry.ts";
@@ -44,7 +44,7 @@ import { isOurs, type Written, writeMove } from "./run-status-writer.ts";
 /** Enough to end the running commands of a session and then its background processes, even if all of them ignore SIGTERM. */
 const endingTimeoutMs = 2 * killGraceMs + 1000;
 
-export interface RunnerContext extends Means {
+export interface RunnerContext extends AttemptDeps {
   readonly workspaces: Workspaces;
   /** Ends with the agent process: nothing may happen after it. */
   readonly life: AbortSignal;

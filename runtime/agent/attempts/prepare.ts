@@ -16,7 +16,7 @@ import { MissingReferenceError } from "#runtime/references/port.ts";
 import { gitCredentials } from "#runtime/source/credentials.ts";
 import { SourceFailedError } from "#runtime/source/port.ts";
 import { fetchGitSource, writeInlineSource } from "#runtime/source/prepare.ts";
-import type { AgentDeps, Means } from "../deps.ts";
+import type { AgentDeps, AttemptDeps } from "../deps.ts";
 import { patiently } from "../retry.ts";
 import type { Workspaces } from "../storage/workspaces.ts";
 import { isTransientApiError } from "./run-status-writer.ts";
@@ -44,7 +44,7 @@ export interface Prepared {
 
 /** Reads what the Run refers to, makes the directories of the attempt, and puts its source in place. */
 export async function prepare(
-  { deps, pools, workspaces }: Means & { readonly workspaces: Workspaces },
+  { deps, pools, workspaces }: AttemptDeps & { readonly workspaces: Workspaces },
   run: Run,
   layout: RunLayout,
   signal: AbortSignal,
@@ -115,7 +115,7 @@ async function findWorkspace(
 }
 
 async function placeSource(
-  { deps: { files, git }, pools }: Means,
+  { deps: { files, git }, pools }: AttemptDeps,
   lookup: Lookup,
   run: Run,
   layout: RunLayout,

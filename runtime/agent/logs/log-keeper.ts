@@ -2,7 +2,7 @@ import { createGzip } from "node:zlib";
 import type { Printable } from "#api/log-lines.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { LogSpool, OpenedLog } from "#runtime/logs/spool.ts";
-import { type LogStore, type LogTarget, mayHeal } from "#stores/port.ts";
+import { isRetryable, type LogStore, type LogTarget } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
 import { patiently } from "../retry.ts";
 import { Semaphore } from "../semaphore.ts";
@@ -100,7 +100,7 @@ export class LogKeeper {
       await store.put(target, log.read(), { maxBytes: budgetBytes, signal }).finally(() => log.close());
     };
     try {
-      const patience = { clock, random, signal, isTransient: mayHeal, baseMs: 200, maxMs: 10_000 };
+      const patience = { clock, random, signal, isTransient: isRetryable, baseMs: 200, maxMs: 10_000 };
       await this.#uploads.run(() => patiently(put, patience), signal);
     } finally {
       cancel();

@@ -4,7 +4,7 @@ import type { KubeObject } from "#api/meta.ts";
 import type { ResourceClient, ResourceType } from "#kube/resource.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import { systemRandom } from "#kube/system-random.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { type CallOptions, deployFunction, FunctionNotReadyError } from "#sdk/functions/functions.ts";
 import { callWithValue, streamValues } from "#sdk/functions/values.ts";
 import { executedRun } from "#sdk/runs/handle.ts";
@@ -76,7 +76,7 @@ export interface Cluster extends AsyncDisposable {
 export async function connect({ namespace, ...choice }: ConnectOptions = {}): Promise<Cluster> {
   const connection = openConnection(choice, surroundings());
   const { client, server, close } = connection;
-  const place: Place = {
+  const place: ClientContext = {
     client,
     namespace: namespace ?? connection.namespace,
     clock: systemClock,

@@ -56,7 +56,7 @@ export class NoClusterError extends Error {
 }
 
 /** Where clusters are looked for, and for whom. */
-export interface Surroundings {
+export interface ClusterSearchContext {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Has `.kube/config`. */
   readonly home: string;
@@ -72,7 +72,7 @@ export interface Surroundings {
 }
 
 /** This process and its user. */
-export const surroundings = (): Surroundings => ({
+export const surroundings = (): ClusterSearchContext => ({
   env: process.env,
   home: homedir(),
   tokenDirectory,
@@ -85,7 +85,7 @@ export const surroundings = (): Surroundings => ({
  *
  * @throws NoClusterError when no kubeconfig leads to a cluster
  */
-export function openConnection(choice: ClusterChoice, around: Surroundings): Connection {
+export function openConnection(choice: ClusterChoice, around: ClusterSearchContext): Connection {
   const access = accessOf(choice, around);
   const deps = { clock: systemClock, random: systemRandom, logger: silentLogger };
   const transport = httpTransport({ ...access, ...deps, userAgent: around.userAgent, onWarning: around.onWarning });
@@ -110,7 +110,7 @@ export function openConnection(choice: ClusterChoice, around: Surroundings): Con
   };
 }
 
-function accessOf({ kubeconfig, context }: ClusterChoice, around: Surroundings): ClusterAccess {
+function accessOf({ kubeconfig, context }: ClusterChoice, around: ClusterSearchContext): ClusterAccess {
   const files = kubeconfigFiles(kubeconfig, around);
   if (files.length === 0) return accessInPod({ context }, around);
   try {
@@ -131,7 +131,7 @@ function accessOf({ kubeconfig, context }: ClusterChoice, around: Surroundings):
 }
 
 /** What Kubernetes gives to every Pod: the address of its API server, a token, and the namespace of the Pod. */
-function accessInPod({ context }: ClusterChoice, { env, tokenDirectory, option }: Surroundings): ClusterAccess {
+function accessInPod({ context }: ClusterChoice, { env, tokenDirectory, option }: ClusterSearchContext): ClusterAccess {
   if (context !== undefined) {
     throw new NoClusterError(
       `there is no context ${context}: in a Pod without a kubeconfig there is its service account only`,
@@ -162,7 +162,7 @@ export function contextNames(file: string | undefined, contents?: KubeconfigCont
  */
 export function kubeconfigFiles(
   file: string | undefined,
-  { env, home, tokenDirectory, option }: Surroundings,
+  { env, home, tokenDirectory, option }: ClusterSearchContext,
 ): readonly string[] {
   const named = file === undefined ? [...new Set((env.KUBECONFIG ?? "").split(delimiter).filter(Boolean))] : [file];
   // Of several files those that are missing are skipped, as kubectl does; with none of them there is nothing to talk to.

@@ -8,7 +8,7 @@ import { isTerminal } from "#api/runs.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import type { Logger } from "#kube/ports.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
 
 /** What was asked for, in that order. */
@@ -37,7 +37,7 @@ export class ExecutionsWatch {
   readonly #deleted = new Set<string>();
   readonly #seenRuns = new Map<string, Run>();
 
-  constructor(awaited: Executions, deps: Omit<Place, "namespace"> & { readonly logger: Logger }) {
+  constructor(awaited: Executions, deps: Omit<ClientContext, "namespace"> & { readonly logger: Logger }) {
     this.#awaited = awaited;
     this.#latest = new Map([...awaited.workflowRuns, ...awaited.runs].map((object) => [object.metadata.uid, object]));
     this.#runs = createInformer(deps.client, runs, deps);

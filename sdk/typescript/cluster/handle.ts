@@ -4,7 +4,7 @@ import type { ObjectRef, ResourceType } from "#kube/resource.ts";
 import { watchObject } from "#kube/watch-object.ts";
 import { type ArtifactEntry, ArtifactNotReadableError, createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 
 /** An object of the cluster with the status that it has got. */
 export type Ended<T extends { status?: unknown }> = T & { readonly status: NonNullable<T["status"]> };
@@ -69,8 +69,8 @@ export interface Handle<T extends KubeObject & { status?: unknown }> {
 export interface Executed<T extends KubeObject> {
   readonly resource: ResourceType<T>;
   hasEnded(object: T): boolean;
-  logs(name: string, place: Place, options: LogOptions): AsyncIterable<OutputItem>;
-  cancel(name: string, message: string | undefined, place: Place): Promise<unknown>;
+  logs(name: string, place: ClientContext, options: LogOptions): AsyncIterable<OutputItem>;
+  cancel(name: string, message: string | undefined, place: ClientContext): Promise<unknown>;
   artifacts(object: T): readonly ArtifactEntry[];
 }
 
@@ -82,7 +82,7 @@ export interface Executed<T extends KubeObject> {
 export function createHandle<T extends KubeObject & { status?: unknown }>(
   kind: Executed<T>,
   name: string,
-  place: Place,
+  place: ClientContext,
   signal?: AbortSignal,
 ): Handle<T> {
   const { client, namespace } = place;

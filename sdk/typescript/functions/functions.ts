@@ -9,7 +9,7 @@ import { isTerminal } from "#api/runs.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { failure, isAlreadyExists, isNotFound, isOverQuota, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import type { Gateway } from "#sdk/gateway/gateway.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { answerBody } from "./answer-body.ts";
@@ -62,7 +62,7 @@ export async function callFunction(
 /** Waits until a function takes calls, or has ended. @throws DeletedError */
 export async function functionReady(
   name: string,
-  { client, namespace, clock, random }: Place,
+  { client, namespace, clock, random }: ClientContext,
   signal?: AbortSignal,
 ): Promise<Run> {
   const until = ({ status }: Run) => status?.phase === "Ready" || isTerminal(status?.phase);
@@ -91,7 +91,7 @@ export const isFunction = ({ spec }: Run): boolean => spec.mode?.function !== un
  * @returns the Run: it is Ready, or has ended because its handler cannot be loaded
  * @throws StatusError 409 when a Run of that name is no function
  */
-export async function deployFunction(run: New<Run>, place: Place, signal?: AbortSignal): Promise<Run> {
+export async function deployFunction(run: New<Run>, place: ClientContext, signal?: AbortSignal): Promise<Run> {
   const { name } = run.metadata;
   const before = await orNothing(place.client.of(runs).get({ name, namespace: place.namespace }));
   if (before !== undefined) {
@@ -109,7 +109,11 @@ export async function deployFunction(run: New<Run>, place: Place, signal?: Abort
 }
 
 /** Lets a function finish its calls, and deletes it. @throws the reason of the signal; the calls go on then */
-export async function endFunction({ metadata, status }: Run, place: Place, signal?: AbortSignal): Promise<void> {
+export async function endFunction(
+  { metadata, status }: Run,
+  place: ClientContext,
+  signal?: AbortSignal,
+): Promise<void> {
   const { name, uid } = metadata;
   const ref = { name, namespace: place.namespace };
   const kind = place.client.of(runs);

@@ -5,7 +5,7 @@ import type { Client } from "#kube/resource.ts";
 import { systemCas } from "./gateway.ts";
 
 /** Where a gateway is, and what its certificate is checked against. */
-export interface GatewayPlace {
+export interface GatewayAddress {
   readonly url: string;
   /** PEM of the authorities that are trusted; default those of Node. */
   readonly ca?: string | undefined;
@@ -21,7 +21,7 @@ export class NoGatewayError extends Error {
 }
 
 /** The address that the cluster tells. @throws NoGatewayError */
-export async function findGateway(client: Client): Promise<GatewayPlace> {
+export async function findGateway(client: Client): Promise<GatewayAddress> {
   const found = await orNothing(client.of(configMaps).get(gatewayAddress));
   const { url, "ca.crt": ca, trustSystemCAs } = found?.data ?? {};
   if (url !== undefined) return { url, ca: ca && trustSystemCAs === "true" ? `${ca}\n${systemCas()}` : ca };

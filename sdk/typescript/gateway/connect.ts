@@ -9,16 +9,16 @@ import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import type { Cluster } from "#sdk/cluster/cluster.ts";
 import { callWithValue, streamValues } from "#sdk/functions/values.ts";
 import { ConnectedSession } from "#sdk/sessions/connected.ts";
-import { SessionLine } from "#sdk/sessions/connection.ts";
+import { SessionConnection } from "#sdk/sessions/connection.ts";
 import { SessionEndedError } from "#sdk/sessions/errors.ts";
 import { type OpenSessionOptions, sessionRun } from "#sdk/sessions/open.ts";
 import { checkOpeningOptions, finishOpening, type SessionStatus } from "#sdk/sessions/opening.ts";
 import type { Sandbox } from "#sdk/sessions/sandbox.ts";
-import type { GatewayPlace } from "./address.ts";
+import type { GatewayAddress } from "./address.ts";
 import { Gateway } from "./gateway.ts";
 import { TaskApi } from "./task-api.ts";
 
-export interface GatewayOptions extends GatewayPlace {
+export interface GatewayOptions extends GatewayAddress {
   /** A token of the cluster; a function is asked before each request, for tokens that are renewed. */
   readonly token: string | (() => string | Promise<string>);
   /** Default `default`. */
@@ -83,7 +83,7 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
       now: () => clock.now(),
       onClose() {},
     };
-    const line = new SessionLine({
+    const line = new SessionConnection({
       clock,
       random,
       open: async (signal) => openWebSocket({ ...target, headers: await headers(), signal }),

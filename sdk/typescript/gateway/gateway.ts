@@ -7,7 +7,7 @@ import { statusError } from "#kube/http-status.ts";
 import type { Credentials } from "#kube/http-transport.ts";
 import type { Clock } from "#kube/ports.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
-import type { GatewayPlace } from "./address.ts";
+import type { GatewayAddress } from "./address.ts";
 
 export interface GatewayRequest {
   readonly method: "GET" | "POST" | "DELETE";
@@ -38,7 +38,7 @@ export class Gateway {
   #hasConnected = false;
   readonly url: string;
 
-  constructor({ url, ca }: GatewayPlace, credentials: (renew: boolean) => Promise<Credentials>, clock: Clock) {
+  constructor({ url, ca }: GatewayAddress, credentials: (renew: boolean) => Promise<Credentials>, clock: Clock) {
     this.url = url;
     this.#credentials = credentials;
     this.#clock = clock;

@@ -3,7 +3,7 @@ import type { LogItem } from "#api/log-api.ts";
 import { runs } from "#api/resources.ts";
 import { artifactsOfRun } from "#sdk/artifacts/artifact-refs.ts";
 import type { Executed, LogOptions } from "#sdk/cluster/handle.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { flatten } from "#sdk/logs/flatten.ts";
 import { createLogs, fromStart } from "#sdk/logs/logs.ts";
 import { cancelRun, hasEnded } from "./runs.ts";
@@ -20,7 +20,7 @@ export const executedRun: Executed<Run> = {
 /** The records of a Run's log from its first attempt on. */
 export function readRunLog(
   name: string,
-  { client, namespace, clock, random }: Place,
+  { client, namespace, clock, random }: ClientContext,
   { follow = true, signal }: LogOptions = {},
 ): AsyncIterable<LogItem> {
   async function* batches() {

@@ -8,13 +8,13 @@ import { isTerminal } from "#api/runs.ts";
 import type { CreateOptions } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { type WatchObjectOptions, watchObject } from "#kube/watch-object.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 
 /** Whether a Run has ended, however it did. */
 export const hasEnded = ({ status }: Run): boolean => isTerminal(status?.phase);
 
 /** @throws StatusError 404 about the Runtime when there is none of that name: what needs it would only wait for it */
-export async function requireRuntime(name: string, { client, namespace }: Pick<Place, "client" | "namespace">) {
+export async function requireRuntime(name: string, { client, namespace }: Pick<ClientContext, "client" | "namespace">) {
   try {
     await client.of(runtimes).get({ name, namespace });
   } catch (error) {
@@ -24,7 +24,7 @@ export async function requireRuntime(name: string, { client, namespace }: Pick<P
 }
 
 /** Resolves when a Runtime has a ready Pod or wants none, or the signal is aborted. */
-export async function waitForRuntime(name: string, place: Place, signal: AbortSignal): Promise<void> {
+export async function waitForRuntime(name: string, place: ClientContext, signal: AbortSignal): Promise<void> {
   const until = ({ spec, status }: Runtime) => spec.replicas === 0 || (status?.readyReplicas ?? 0) > 0;
   await watchObject(runtimes, { name, namespace: place.namespace }, { until, signal }, place);
 }
@@ -38,7 +38,7 @@ export async function waitForRuntime(name: string, place: Place, signal: AbortSi
 export function waitForRun(
   name: string,
   options: Omit<WatchObjectOptions<Run>, "until">,
-  place: Place,
+  place: ClientContext,
 ): Promise<Run | undefined> {
   return watchObject(runs, { name, namespace: place.namespace }, { ...options, until: hasEnded }, place);
 }
@@ -50,7 +50,7 @@ export function waitForRun(
  */
 export async function createRun(
   run: Unnamed<Run>,
-  place: Pick<Place, "client" | "namespace">,
+  place: Pick<ClientContext, "client" | "namespace">,
   { dryRun }: Pick<CreateOptions, "dryRun"> = {},
 ): Promise<Run> {
   await requireRuntime(run.spec.runtime, place);
@@ -68,7 +68,7 @@ export async function createRun(
 export async function cancelRun(
   name: string,
   message: string | undefined,
-  { client, namespace }: Pick<Place, "client" | "namespace">,
+  { client, namespace }: Pick<ClientContext, "client" | "namespace">,
 ): Promise<Run> {
   const ref = { name, namespace };
   const run = await client.of(runs).get(ref);
@@ -78,7 +78,10 @@ export async function cancelRun(
 }
 
 /** Asks a session or function to end after what it has accepted. @returns the Run; one that ends already is left as it is */
-export async function drainRun(name: string, { client, namespace }: Pick<Place, "client" | "namespace">): Promise<Run> {
+export async function drainRun(
+  name: string,
+  { client, namespace }: Pick<ClientContext, "client" | "namespace">,
+): Promise<Run> {
   const run = await client.of(runs).get({ name, namespace });
   if (hasEnded(run) || run.spec.termination !== undefined) return run;
   return client.of(runs).patch({ name, namespace }, { spec: { termination: { mode: "Drain" } } });

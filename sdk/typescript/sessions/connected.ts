@@ -6,7 +6,7 @@ import type {
   SessionResult,
 } from "#api/session-api.ts";
 import type { Random } from "#kube/ports.ts";
-import type { SessionLine } from "./connection.ts";
+import type { SessionConnection } from "./connection.ts";
 import { OperationFailedError, withOutput } from "./errors.ts";
 import { bytesOf } from "./remote-input.ts";
 import type { OutputPiece, RemoteOperation } from "./remote-operation.ts";
@@ -17,12 +17,12 @@ const maxOutputBytes = 64 * 1024 * 1024;
 
 /** The operations of a session over its line, whichever door that goes through. */
 export class ConnectedSession implements Sandbox {
-  readonly #line: SessionLine;
+  readonly #line: SessionConnection;
   readonly #random: Random;
   readonly #drain: () => Promise<unknown>;
 
   /** @param drain asks its Run to end */
-  constructor(line: SessionLine, random: Random, drain: () => Promise<unknown>) {
+  constructor(line: SessionConnection, random: Random, drain: () => Promise<unknown>) {
     this.#line = line;
     this.#random = random;
     this.#drain = drain;

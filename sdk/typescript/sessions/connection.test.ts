@@ -7,11 +7,11 @@ import { failure, type MessageSocket, StatusError, TransportError } from "#kube/
 import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import { ConnectedSession } from "./connected.ts";
-import { SessionLine } from "./connection.ts";
+import { SessionConnection } from "./connection.ts";
 import type { Content } from "./sandbox.ts";
 
 let stage: SessionStage;
-let line: SessionLine;
+let line: SessionConnection;
 /** What an attempt to connect fails with, if it does. */
 let refusal: Error | undefined;
 let over: string | undefined;
@@ -28,7 +28,7 @@ beforeEach(async () => {
     send: async (bytes) => void to.write(bytes),
     close: () => void to.end(),
   });
-  line = new SessionLine({
+  line = new SessionConnection({
     clock: stage.clock,
     random: seededRandom(1),
     whyOver: async () => over,

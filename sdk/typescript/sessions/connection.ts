@@ -20,7 +20,7 @@ const longestPauseMs = 2000;
 /** A cluster that cannot be reached for so long is given up. */
 const patienceMs = 120_000;
 
-export interface LineDeps {
+export interface ConnectionDeps {
   readonly clock: Clock;
   readonly random: Random;
   open(signal: AbortSignal): Promise<MessageSocket>;
@@ -32,8 +32,8 @@ export interface LineDeps {
  * The line to a session: one WebSocket for all operations. When it breaks another one is opened, and each operation goes on after the
  * last event that arrived, so that nothing is lost and nothing comes twice.
  */
-export class SessionLine {
-  readonly #deps: LineDeps;
+export class SessionConnection {
+  readonly #deps: ConnectionDeps;
   readonly #life = new AbortController();
   readonly #operations = new Map<string, RemoteOperation>();
   readonly #connected = Promise.withResolvers<void>();
@@ -41,7 +41,7 @@ export class SessionLine {
   #socket: MessageSocket | undefined;
   #over: unknown;
 
-  constructor(deps: LineDeps) {
+  constructor(deps: ConnectionDeps) {
     this.#deps = deps;
     this.#connected.promise.catch(() => {});
     void this.#keep();

@@ -3,7 +3,7 @@ import type { Run, RunSpec } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { type CreateOptions, metadataOf } from "#sdk/cluster/create-options.ts";
 import { createHandle } from "#sdk/cluster/handle.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { executedRun } from "#sdk/runs/handle.ts";
 import { cancelRun, createRun } from "#sdk/runs/runs.ts";
 import { checkOpeningOptions, finishOpening, type NewSession, type OpeningOptions } from "./opening.ts";
@@ -49,7 +49,7 @@ export function sessionRun(options: OpenSessionOptions): Unnamed<Run> {
 }
 
 /** Creates a session, waits until it is Ready and connects. Where that fails, nothing is left of it. */
-export async function openSession(options: OpenSessionOptions, place: Place): Promise<Session> {
+export async function openSession(options: OpenSessionOptions, place: ClientContext): Promise<Session> {
   checkOpeningOptions(options);
   const { name } = (await createRun(sessionRun(options), place)).metadata;
   const created: NewSession<Session> = {

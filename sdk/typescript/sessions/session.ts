@@ -5,10 +5,10 @@ import { sessionPath, sessionProtocol } from "#api/session-api.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { watchObject } from "#kube/watch-object.ts";
 import type { Handle } from "#sdk/cluster/handle.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { drainRun } from "#sdk/runs/runs.ts";
 import { ConnectedSession } from "./connected.ts";
-import { SessionLine } from "./connection.ts";
+import { SessionConnection } from "./connection.ts";
 import { SessionEndedError } from "./errors.ts";
 import type { SessionStatus } from "./opening.ts";
 import type { Sandbox } from "./sandbox.ts";
@@ -22,7 +22,7 @@ export interface Session extends Sandbox {
 /** Waits until a session takes connections. @throws SessionEndedError when it never will */
 export async function whenReady(
   name: string,
-  place: Place,
+  place: ClientContext,
   signal?: AbortSignal,
   onStatus?: (status: SessionStatus) => void,
 ): Promise<Run> {
@@ -47,9 +47,9 @@ function whyEnded({ metadata, status }: Run): string {
 }
 
 /** Connects to a session that is Ready. @throws StatusError for a refusal, SessionEndedError */
-export async function joinSession(run: Handle<Run>, place: Place, signal?: AbortSignal): Promise<Session> {
+export async function joinSession(run: Handle<Run>, place: ClientContext, signal?: AbortSignal): Promise<Session> {
   const { clock, random } = place;
-  const line = new SessionLine({
+  const line = new SessionConnection({
     clock,
     random,
     open(signal) {

@@ -13,7 +13,7 @@ import { isNotFound, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";
 import type { ActionFailureReason } from "#machines/workflow-action.ts";
 import { userOf } from "../cluster/user.ts";
-import type { Place } from "../context.ts";
+import type { ClientContext } from "../context.ts";
 
 /** What an answer means for whoever asked, with the status of HTTP that says the same. */
 export const actionErrorStatus = {
@@ -139,7 +139,7 @@ export async function performAction(
 export async function stopWorkflowRun(
   name: string,
   message: string | undefined,
-  place: Place,
+  place: ClientContext,
   options?: RequestOptions,
 ): Promise<void> {
   const parameters = message === undefined ? {} : { stop: { message } };

@@ -5,7 +5,7 @@ import { runs, workflowRuns } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { type Family, hasEarlierAttempts } from "./step-runs.ts";
 import { childrenOf, usesWorkflows } from "./used-runs-watch.ts";
@@ -17,7 +17,7 @@ import { childrenOf, usesWorkflows } from "./used-runs-watch.ts";
  */
 export async function readFamily(
   run: WorkflowRun,
-  { client, namespace }: Pick<Place, "client" | "namespace">,
+  { client, namespace }: Pick<ClientContext, "client" | "namespace">,
 ): Promise<Family & { readonly hidden: readonly string[] }> {
   const hidden = new Set<string>();
   const children = async <T extends KubeObject>(resource: ResourceType<T>, parents: readonly WorkflowRun[]) => {

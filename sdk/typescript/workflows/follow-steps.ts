@@ -1,5 +1,5 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { readFamily } from "./family.ts";
 import { type StepRun, stepRuns } from "./step-runs.ts";
 import { StepStreams } from "./step-streams.ts";
@@ -29,7 +29,7 @@ export interface FollowSteps {
 export async function followSteps(
   run: WorkflowRun,
   { begun, show, attempt, onCaughtUp, onChange, signal }: FollowSteps,
-  place: Place,
+  place: ClientContext,
 ): Promise<WholeRun | undefined> {
   const streams = new StepStreams(show, place);
   const caughtUp = streams.earlier(begun).then(onCaughtUp);

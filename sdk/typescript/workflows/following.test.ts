@@ -1,14 +1,14 @@
 import { beforeEach, expect, test } from "vitest";
 import { workflows } from "#api/resources.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 import { hasEarlierAttempts } from "./step-runs.ts";
 import { StepStreams } from "./step-streams.ts";
 import { readUsedRuns, UsedRunsWatch } from "./used-runs-watch.ts";
 
 let world: ActionWorld;
-let place: Place;
+let place: ClientContext;
 let watch: UsedRunsWatch;
 beforeEach(async () => {
   world = await new ActionWorld().start();

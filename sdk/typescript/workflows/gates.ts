@@ -2,7 +2,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { createInformer } from "#kube/informer.ts";
 import type { Logger } from "#kube/ports.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 
 /** A step that waits for a Resume. */
 export interface Gate {
@@ -19,7 +19,7 @@ export interface Gate {
  */
 export function watchGates(
   onGate: (gate: Gate, over: AbortSignal) => void,
-  deps: Omit<Place, "namespace"> & { readonly logger: Logger },
+  deps: Omit<ClientContext, "namespace"> & { readonly logger: Logger },
   signal: AbortSignal,
 ): void {
   const informer = createInformer(deps.client, workflowRuns, deps);

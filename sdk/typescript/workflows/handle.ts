@@ -4,7 +4,7 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
 import type { Executed } from "#sdk/cluster/handle.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { stopWorkflowRun } from "./action-request.ts";
 import { readWorkflowLog } from "./log.ts";
 
@@ -22,7 +22,10 @@ export const executedWorkflowRun: Executed<WorkflowRun> = {
  *
  * @throws StatusError 404 about the Workflow when there is none of that name: its run would only fail
  */
-export async function createWorkflowRun(run: Unnamed<WorkflowRun>, { client, namespace }: Place): Promise<WorkflowRun> {
+export async function createWorkflowRun(
+  run: Unnamed<WorkflowRun>,
+  { client, namespace }: ClientContext,
+): Promise<WorkflowRun> {
   const name = run.spec.workflowRef?.name;
   if (name !== undefined) await client.of(workflows).get({ name, namespace });
   return client

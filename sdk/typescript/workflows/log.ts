@@ -4,7 +4,7 @@ import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
 import type { LogOptions, OutputItem } from "#sdk/cluster/handle.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { readRunLog } from "#sdk/runs/handle.ts";
 import { readFamily } from "./family.ts";
 import { followSteps } from "./follow-steps.ts";
@@ -17,7 +17,7 @@ import { type StepRun, stepRuns } from "./step-runs.ts";
  */
 export async function* readWorkflowLog(
   name: string,
-  place: Place,
+  place: ClientContext,
   { follow = true, signal }: LogOptions = {},
 ): AsyncGenerator<OutputItem> {
   const { client, namespace } = place;
@@ -51,7 +51,7 @@ export async function* readWorkflowLog(
 /** A log that cannot be read is told in its place: the others are there. */
 async function* readStepLog(
   { runName, path, attempt, unconfirmed }: StepRun,
-  place: Place,
+  place: ClientContext,
   options: LogOptions,
 ): AsyncGenerator<OutputItem> {
   try {

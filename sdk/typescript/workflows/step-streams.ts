@@ -1,6 +1,6 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { type StepRun, stepRuns } from "./step-runs.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
@@ -17,9 +17,9 @@ export class StepStreams {
   /** By chain: the Run that is still to be created, and what was opened last. */
   readonly #awaited = new Map<string, { readonly step: StepRun; readonly watching: AbortController }>();
   readonly #last = new Map<string, Promise<void>>();
-  readonly #place: Place;
+  readonly #place: ClientContext;
 
-  constructor(show: (step: StepRun) => Promise<void>, place: Place) {
+  constructor(show: (step: StepRun) => Promise<void>, place: ClientContext) {
     this.#show = show;
     this.#place = place;
   }

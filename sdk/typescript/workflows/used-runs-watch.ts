@@ -4,7 +4,7 @@ import { workflowRuns } from "#api/resources.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { StatusError } from "#kube/transport.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
@@ -16,7 +16,10 @@ export const usesWorkflows = ({ status }: WorkflowRun): boolean =>
 export const childrenOf = ({ metadata }: WorkflowRun): string => `${labels.workflowRunUID}=${metadata.uid}`;
 
 /** The WorkflowRuns that jobs of a run, and theirs, are now. Who may not list WorkflowRuns sees none. */
-export async function readUsedRuns(run: WorkflowRun, place: Pick<Place, "client" | "namespace">): Promise<UsedRuns> {
+export async function readUsedRuns(
+  run: WorkflowRun,
+  place: Pick<ClientContext, "client" | "namespace">,
+): Promise<UsedRuns> {
   const { client, namespace } = place;
   const used = new Map<string, WorkflowRun>();
   let parents = [run].filter(usesWorkflows);
@@ -36,12 +39,12 @@ export async function readUsedRuns(run: WorkflowRun, place: Pick<Place, "client"
 
 /** Keeps an eye on the WorkflowRuns that jobs of a run, and theirs, are: one watch for each run that uses Workflows. */
 export class UsedRunsWatch {
-  readonly #place: Place;
+  readonly #place: ClientContext;
   readonly #onChange: () => void;
   readonly #ending = new AbortController();
   readonly #informers = new Map<string, Informer<WorkflowRun>>();
 
-  constructor(place: Place, onChange: () => void) {
+  constructor(place: ClientContext, onChange: () => void) {
     this.#place = place;
     this.#onChange = onChange;
   }

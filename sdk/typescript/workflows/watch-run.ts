@@ -2,7 +2,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { watchObject } from "#kube/watch-object.ts";
-import type { Place } from "#sdk/context.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import type { UsedRuns } from "./used-runs.ts";
 import { readUsedRuns, UsedRunsWatch } from "./used-runs-watch.ts";
 
@@ -28,7 +28,7 @@ export interface WatchRunOptions {
 export async function watchWorkflowRun(
   first: WorkflowRun,
   { onChange, signal }: WatchRunOptions,
-  place: Place,
+  place: ClientContext,
 ): Promise<WholeRun | undefined> {
   const { name, namespace } = first.metadata;
   let latest = first;

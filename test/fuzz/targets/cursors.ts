@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { startCursor } from "#api/log-api.ts";
-import { decodeCursor, encodeCursor, type Place, podKey, runKey, start } from "#extension-api/logs/cursor.ts";
+import { decodeCursor, encodeCursor, type LogPosition, podKey, runKey, start } from "#extension-api/logs/cursor.ts";
 import { parseLogQuery } from "#extension-api/logs/query.ts";
 import { StatusError } from "#kube/transport.ts";
 import { mutatedText } from "../mutate.ts";
 import { defineTarget } from "../target.ts";
 
 const run = runKey("run-uid");
-const places: readonly Place[] = [
+const places: readonly LogPosition[] = [
   start,
   { attempt: 1, seq: 9 },
   { attempt: 3, seq: 120, ends: { stdout: 5, stderr: 0 } },

@@ -2,7 +2,7 @@ import { Agent, fetch } from "undici";
 import { WebSocket } from "ws";
 import type { LogItem } from "#api/log-api.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { type Ask, intentHeader, type Told } from "#console/protocol.ts";
+import { type Ask, intentHeader, type ServerMessage } from "#console/protocol.ts";
 
 /** Something to follow, without the id that the page gives it. */
 type Topic = Ask extends infer One ? (One extends Ask ? Omit<One, "id"> : never) : never;
@@ -61,7 +61,7 @@ export class ConsolePage {
 /** One page's connection. */
 export class Live {
   readonly #socket: WebSocket;
-  readonly #told: Told[] = [];
+  readonly #told: ServerMessage[] = [];
   #wake = Promise.withResolvers<void>();
   #lastId = 0;
   readonly closed: Promise<number>;
@@ -70,7 +70,7 @@ export class Live {
     this.#socket = socket;
     this.closed = new Promise((resolve) => socket.once("close", resolve));
     socket.on("message", (data) => {
-      this.#told.push(JSON.parse(String(data)) as Told);
+      this.#told.push(JSON.parse(String(data)) as ServerMessage);
       this.#wake.resolve();
       this.#wake = Promise.withResolvers();
     });
@@ -87,7 +87,7 @@ export class Live {
   }
 
   /** Everything that was told of an id, once it satisfies `holds`. */
-  async until(id: number, holds: (told: readonly Told[]) => boolean): Promise<readonly Told[]> {
+  async until(id: number, holds: (told: readonly ServerMessage[]) => boolean): Promise<readonly ServerMessage[]> {
     for (;;) {
       const told = this.#told.filter((one) => one.id === id);
       if (holds(told)) return told;

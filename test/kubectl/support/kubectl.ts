@@ -8,7 +8,7 @@ import { inject } from "vitest";
 import { TestCluster } from "#test/integration/support/cluster.ts";
 
 /** How a kubectl ended, and what it said. */
-export interface Said {
+export interface KubectlResult {
   readonly code: number | null;
   readonly out: string;
   readonly err: string;
@@ -44,7 +44,7 @@ export class KubectlCluster {
   }
 
   /** Runs kubectl to its end; `input` is its standard input. */
-  async run(args: readonly string[], input = "", env: NodeJS.ProcessEnv = {}): Promise<Said> {
+  async run(args: readonly string[], input = "", env: NodeJS.ProcessEnv = {}): Promise<KubectlResult> {
     const child = this.#spawn(args, env);
     child.stdin?.end(input);
     let out = "";

@@ -17,7 +17,7 @@ const keeper = "test.example.com/keep";
 
 type Sample<T extends PersistentWorkspaceEvent["type"]> = Extract<PersistentWorkspaceEvent, { type: T }>;
 
-interface Surroundings {
+interface WorkspaceFixture {
   readonly ttlSeconds?: number;
   readonly finalizers?: readonly string[];
   /** The first request of this kind is lost. */
@@ -27,11 +27,11 @@ interface Surroundings {
 class WorkspaceStage implements Stage {
   readonly plane = new ControlPlane();
   readonly pool = new Pool(this.plane.client);
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: WorkspaceFixture;
   #users: string[] = [];
   #made = 0;
 
-  constructor(surroundings: Surroundings) {
+  constructor(surroundings: WorkspaceFixture) {
     this.#surroundings = surroundings;
     let { loses } = surroundings;
     this.plane.api.faults.onRequest = (request) => {
@@ -121,7 +121,7 @@ function usage(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
 
 function scene(
   sceneName: string,
-  surroundings: Surroundings,
+  surroundings: WorkspaceFixture,
   events: Partial<Record<string, (snapshot: AnyMachineSnapshot) => PersistentWorkspaceEvent[]>>,
   follows?: Scene<WorkspaceStage, PersistentWorkspaceEvent>["follows"],
 ): Scene<WorkspaceStage, PersistentWorkspaceEvent> {

@@ -4,7 +4,7 @@ import { runs } from "#api/resources.ts";
 import { newStep, restoreStep, type StepEvent } from "#machines/step.ts";
 import { arranged, byItself, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { job, step, WorkflowStage, type WorkflowSurroundings } from "./workflow-stage.ts";
+import { job, step, type WorkflowFixture, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
 const message = "text for people";
@@ -44,7 +44,7 @@ function events(snapshot: AnyMachineSnapshot): StepEvent[] {
   }
 }
 
-interface Setting extends WorkflowSurroundings {
+interface Setting extends WorkflowFixture {
   readonly name: string;
   /** Name of the subject in job `build`. */
   readonly step: string;

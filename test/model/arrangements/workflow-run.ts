@@ -4,7 +4,7 @@ import { persistentWorkspaces, workflows } from "#api/resources.ts";
 import { restoreWorkflowRun, type WorkflowRunEvent } from "#machines/workflow-run.ts";
 import { arranged, byItself, type Scene } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { job, step, WorkflowStage, type WorkflowSurroundings } from "./workflow-stage.ts";
+import { job, step, type WorkflowFixture, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
 const message = "text for people";
@@ -159,7 +159,7 @@ function events(first: readonly WorkflowRunEvent[], snapshot: AnyMachineSnapshot
 function scene(
   name: string,
   first: readonly WorkflowRunEvent[],
-  surroundings: WorkflowSurroundings,
+  surroundings: WorkflowFixture,
   change: Partial<Scene<WorkflowStage, WorkflowRunEvent>> = {},
 ): Scene<WorkflowStage, WorkflowRunEvent> {
   return {

@@ -18,7 +18,7 @@ import { namespace, Pool } from "./pool.ts";
 
 export const runName = "ci";
 
-export interface WorkflowSurroundings {
+export interface WorkflowFixture {
   readonly spec: WorkflowRunSpec;
   /** Default true. */
   readonly hasRuntime?: boolean;
@@ -55,7 +55,7 @@ function stepIn({ steps }: JobStatus, path: string): StepStatus | undefined {
 export class WorkflowStage implements Stage {
   readonly plane: ControlPlane;
   readonly pool: Pool;
-  readonly surroundings: WorkflowSurroundings;
+  readonly surroundings: WorkflowFixture;
   /** Requests that are lost on their way from now on. */
   loses: (request: FaultRequest) => boolean;
   /** Kind of the children that are refused from now on. */
@@ -63,7 +63,7 @@ export class WorkflowStage implements Stage {
   readonly #stateOf: (run: WorkflowRun) => string | undefined;
   #asked = 0;
 
-  constructor(surroundings: WorkflowSurroundings, stateOf: (run: WorkflowRun) => string | undefined) {
+  constructor(surroundings: WorkflowFixture, stateOf: (run: WorkflowRun) => string | undefined) {
     const { loses = () => false, refuses } = surroundings;
     this.surroundings = surroundings;
     this.loses = loses;
