@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import { type CallLimit, callLimit } from "#kube/call-limit.ts";
 import { copyJson } from "#kube/json.ts";
 import type { Clock } from "#kube/ports.ts";
@@ -70,7 +71,7 @@ function within<R>({ signal }: CallLimit, work: () => Promise<R>): Promise<R> {
 
 function asApiError(what: string, error: unknown): Error {
   if (error instanceof StatusError || error instanceof TransportError) return error;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   return new StatusError(failure(500, "InternalError", `${what}: ${message}`), undefined, { cause: error });
 }
 

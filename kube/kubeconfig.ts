@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { parse } from "yaml";
+import { errorMessage } from "#api/error-message.ts";
 import type { Credentials, HttpTransportOptions } from "#kube/http-transport.ts";
 import { isObject } from "#kube/json.ts";
 import { authProvider } from "#kube/kubeconfig/auth-provider.ts";
@@ -67,7 +68,7 @@ function readYaml(file: string, given: Buffer | undefined): unknown {
     checkYamlNesting(content);
     return parse(content, { logLevel: "error", stringKeys: true });
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = errorMessage(cause);
     if (cause instanceof Error && "code" in cause && "path" in cause) {
       throw new Error(`the kubeconfig ${file} cannot be read: ${why}`, { cause });
     }

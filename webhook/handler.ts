@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import type { HttpAnswer, HttpRequest } from "#process/http-server.ts";
 import type { Metric } from "#process/metrics.ts";
@@ -68,7 +69,7 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
         count(question?.about ?? otherSubject, "failed");
         logger.error("an admission review failed", { review: question?.title, error });
         const fault = faultOfCaller(error, question);
-        const message = fault ?? (error instanceof Error ? error.message : String(error));
+        const message = fault ?? errorMessage(error);
         return { status: fault === undefined ? 500 : 400, body: `${message}\n` };
       } finally {
         seconds += (clock.monotonic() - begun) / 1000;

@@ -1,4 +1,5 @@
 import { causes } from "#api/causes.ts";
+import { errorMessage } from "#api/error-message.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { invalid } from "#api/validation/rule.ts";
@@ -40,7 +41,7 @@ export async function judgeUse(use: UseOfWorkspace, lookups: Lookups, controller
     return await decide({ ...use, requester }, lookups, controller);
   } catch (error) {
     // Whatever went wrong: a permission that was not given is none.
-    return undecided(error instanceof Error ? error.message : String(error));
+    return undecided(errorMessage(error));
   }
 }
 

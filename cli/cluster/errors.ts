@@ -1,4 +1,5 @@
 import { causeIn } from "#api/causes.ts";
+import { errorMessage } from "#api/error-message.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { ownResources, runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { namespaces } from "#kube/builtin.ts";
@@ -48,8 +49,7 @@ function unreachable(error: TransportError, server: string): CliError {
   while (cause instanceof Error && cause.cause !== undefined) cause = cause.cause;
   const code = (cause as { code?: string }).code;
   const inner = cause instanceof AggregateError ? cause.errors[0] : cause;
-  const why =
-    code === "ECONNREFUSED" ? "nothing listens there" : inner instanceof Error ? inner.message : String(inner);
+  const why = code === "ECONNREFUSED" ? "nothing listens there" : errorMessage(inner);
   return refusal(
     `the cluster at ${server} cannot be reached: ${why}`,
     error,

@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { fromStart } from "#sdk/logs/logs.ts";
@@ -68,8 +69,6 @@ async function showOutput(name: string, session: Session, signal: AbortSignal): 
     // Of a Run that was deleted the watch tells.
     if (isMissing(thrown)) return;
     const error = await clusterError(thrown, session);
-    session.env.err.write(
-      `krt: the output of Run ${name} cannot be shown: ${error instanceof Error ? error.message : error}\n`,
-    );
+    session.env.err.write(`krt: the output of Run ${name} cannot be shown: ${errorMessage(error)}\n`);
   }
 }

@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
@@ -135,7 +136,7 @@ async function showStep(step: StepRun, display: Display, session: Session, signa
   } catch (thrown) {
     if (signal.aborted || (unconfirmed && isMissing(thrown))) return;
     const error = await clusterError(thrown, session);
-    display.note(`The output of ${label} cannot be shown: ${error instanceof Error ? error.message : error}`);
+    display.note(`The output of ${label} cannot be shown: ${errorMessage(error)}`);
   }
 }
 

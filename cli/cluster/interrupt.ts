@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import { wasAbortedBy } from "../aborted.ts";
 import { clusterError } from "./errors.ts";
 import type { Session } from "./session.ts";
@@ -33,7 +34,7 @@ export function onInterrupt(ending: Ending, session: Session, leaving: AbortCont
       await ending.end();
     } catch (thrown) {
       const error = await clusterError(thrown, session);
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       env.err.write(`krt: ${what} cannot be ended: ${why}\n`);
       leaving.abort();
     }

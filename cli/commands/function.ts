@@ -1,4 +1,5 @@
 import { formatDuration } from "#api/duration.ts";
+import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { New } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
@@ -192,7 +193,7 @@ async function inputOf(
   try {
     return file === "-" ? await files.readInput() : await files.read(file);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     throw new CliError(`${file} cannot be read: ${why}`, { cause: error });
   }
 }

@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { Environment, LogFile } from "../environment.ts";
 import { CliError, errorLines } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -64,7 +65,7 @@ export async function execute(
 const lines = (texts: readonly string[]) => texts.map((text) => `${text}\n`).join("");
 
 function platformError(error: unknown, log: LogFile): CliError {
-  const why = error instanceof Error ? error.message : String(error);
+  const why = errorMessage(error);
   return new CliError(`the local cluster failed: ${why}`, {
     details: log.tail(logTail),
     advice: "This is no fault of your files. Run it again with --keep --verbose to see more.",

@@ -8,6 +8,7 @@ import {
   visit,
   type Scalar as YamlScalar,
 } from "yaml";
+import { errorMessage } from "#api/error-message.ts";
 import { checkYamlNesting, YamlNestingError } from "#kube/yaml.ts";
 import { keepWritten } from "./as-written.ts";
 import { locate, valueAt } from "./locate.ts";
@@ -150,7 +151,7 @@ function position(lines: LineCounter, offset: number): Position {
   return { line: Math.max(1, line), column: Math.max(1, col) };
 }
 
-const whyOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const whyOf = (error: unknown): string => errorMessage(error);
 
 /** Messages stand behind a colon. */
 function lowerFirst(message: string): string {

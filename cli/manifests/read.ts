@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { errorMessage } from "#api/error-message.ts";
 import { workflows } from "#api/resources.ts";
 import { decodeText } from "#kube/text-file.ts";
 import type { InputFiles } from "../environment.ts";
@@ -137,7 +138,7 @@ function unreadable(path: string, error: unknown): CliError {
     case "EACCES":
       return new CliError(`${path} may not be read`, { advice: "Check the permissions of the file.", cause: error });
     default: {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       return new CliError(`${path} cannot be read: ${why}`, { cause: error });
     }
   }

@@ -2,6 +2,7 @@ import { rmSync } from "node:fs";
 import { mkdtemp, realpath, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { errorMessage } from "#api/error-message.ts";
 import type { StateDirectories } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -15,7 +16,7 @@ export const systemStateDirectories: StateDirectories = {
       try {
         return await mkdtemp(prefix);
       } catch (error) {
-        const why = error instanceof Error ? error.message : String(error);
+        const why = errorMessage(error);
         throw new CliError(`no temporary directory can be made: ${why}`, {
           advice: "Set TMPDIR to a directory that you may write to.",
           exitCode: exitCodes.platform,

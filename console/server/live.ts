@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import { type LogItem, logsGroup, startCursor } from "#api/log-api.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
@@ -147,7 +148,7 @@ export class Live {
 /** Why something failed, as a Status. */
 export function statusOf(error: unknown): ApiStatus {
   if (error instanceof StatusError) return error.status;
-  return failure(503, "ServiceUnavailable", error instanceof Error ? error.message : String(error));
+  return failure(503, "ServiceUnavailable", errorMessage(error));
 }
 
 function parseAsk(text: string): Ask {

@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { KubeObject, ObjectMeta } from "#api/meta.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
@@ -77,7 +78,7 @@ const revoked = (wish: Wish): StatusError =>
 
 function reviewFailed(cause: unknown): StatusError {
   if (cause instanceof StatusError && (cause.code === 401 || cause.code === 403)) return cause;
-  const message = `could not check your permissions: ${cause instanceof Error ? cause.message : cause}`;
+  const message = `could not check your permissions: ${errorMessage(cause)}`;
   return new StatusError(failure(503, "ServiceUnavailable", message), undefined, { cause });
 }
 

@@ -1,4 +1,5 @@
 import { causes } from "#api/causes.ts";
+import { errorMessage } from "#api/error-message.ts";
 import type { ApiStatus } from "#api/meta.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { LogUnavailableError, PodGoneError, PodLogUnreadableError, PositionLostError, TooSlowError } from "./ports.ts";
@@ -16,7 +17,7 @@ export const tooMany = (message: string) => new StatusError(failure(429, "TooMan
 /** How the API tells a failure. */
 export function statusErrorOf(error: unknown): StatusError {
   if (error instanceof StatusError) return error;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   if (error instanceof PodGoneError)
     return new StatusError(failure(409, "Conflict", message, causes({ PodGone: error.pod })));
   if (error instanceof PositionLostError) return expired(message);

@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
@@ -19,7 +20,7 @@ export function clusterRuns(deps: {
         return await runs.get(namespace, name, signal);
       } catch (error) {
         if (isNotFound(error)) throw error;
-        const message = error instanceof Error ? error.message : String(error);
+        const message = errorMessage(error);
         throw new LogUnavailableError(`Run ${name} cannot be looked up now: ${message}`, { cause: error });
       }
     },

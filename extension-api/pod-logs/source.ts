@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { StatusError, type Transport } from "#kube/transport.ts";
 import { collectAfter } from "#process/garbage-collection.ts";
@@ -88,7 +89,7 @@ async function* unbroken(bytes: AsyncIterable<Buffer>, pod: string): AsyncGenera
 
 /** What a failure of the API server or the node means for the log. */
 export function storedError(error: unknown, pod: string): Error {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   if (error instanceof StatusError && error.code === 404) {
     return podGone(pod, error);
   }

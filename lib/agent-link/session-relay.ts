@@ -1,6 +1,7 @@
 /** Adapter: carries the WebSockets of sessions to the agents of their Pods, byte by byte, and with that their back-pressure. */
 import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import type { Duplex } from "node:stream";
+import { errorMessage } from "#api/error-message.ts";
 import { runs } from "#api/resources.ts";
 import { sessionProtocol } from "#api/session-api.ts";
 import type { Client } from "#kube/resource.ts";
@@ -87,7 +88,7 @@ export class SessionRelay {
       return await handshake(await this.#link(pod), `/runs/${run.metadata.uid}/session`, key);
     } catch (error) {
       if (error instanceof StatusError) throw error;
-      const message = `Pod ${pod.name} of session ${name} does not answer: ${error instanceof Error ? error.message : error}`;
+      const message = `Pod ${pod.name} of session ${name} does not answer: ${errorMessage(error)}`;
       throw new StatusError(failure(503, "ServiceUnavailable", message), undefined, { cause: error });
     }
   }

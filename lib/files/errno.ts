@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import { FilesError, type FilesErrorCode } from "#files/port.ts";
 
 const codes: Readonly<Record<string, FilesErrorCode>> = {
@@ -60,6 +61,6 @@ function describe(code: FilesErrorCode, errno: string | undefined, error: unknow
       return "permission denied";
     case "TooMany":
     case "Failed":
-      return errno ?? (error instanceof Error ? error.message : String(error));
+      return errno ?? errorMessage(error);
   }
 }

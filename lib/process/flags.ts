@@ -1,4 +1,5 @@
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
+import { errorMessage } from "#api/error-message.ts";
 import type { CertificateFiles } from "./certificate-files.ts";
 
 /** The command line, or the environment, of a component is wrong. The message is for the operator; no stack helps. */
@@ -36,7 +37,7 @@ export function parseStrings<const N extends string>(
   try {
     return parseArgs({ args: [...args], options }).values as Partial<Record<N, string>>;
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     throw new UsageError(component, `${message}; flags are ${names.map((name) => `--${name}`).join(", ")}`);
   }
 }

@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import { jsonEqual } from "#api/json.ts";
 import { keyOf } from "#api/meta.ts";
 import { lookAgainMs } from "#controllers/behind.ts";
@@ -187,6 +188,6 @@ async function attempt(reason: Failure["reason"], run: () => Promise<void>): Pro
     await run();
     return undefined;
   } catch (error) {
-    return { reason, message: error instanceof Error ? error.message : String(error), error };
+    return { reason, message: errorMessage(error), error };
   }
 }

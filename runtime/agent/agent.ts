@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
@@ -214,7 +215,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       else runner.refuse(`the executor of Pod ${self.pod} is not healthy: ${message}`);
     } catch (error) {
       if (life.signal.aborted) return;
-      const message = error instanceof Error ? error.message : String(error);
+      const message = errorMessage(error);
       runner.refuse(`the executor of Pod ${self.pod} does not answer: ${message}`);
     }
   }

@@ -1,5 +1,6 @@
 import { createGunzip } from "node:zlib";
 import { Header, Pax } from "tar";
+import { errorMessage } from "#api/error-message.ts";
 import { BlockReader } from "#runtime/artifacts/block-reader.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
@@ -141,7 +142,7 @@ function readable<T>(decode: () => T): T {
   try {
     return decode();
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = errorMessage(cause);
     throw new ArtifactInvalidError(`the archive is damaged: a header cannot be read: ${why}`, { cause });
   }
 }

@@ -1,5 +1,6 @@
 /** Adapter: which program runs a script, and whether it can be started. Reads the file system, changes nothing. */
 import { accessSync, closeSync, constants, openSync, readSync, type Stats, statSync } from "node:fs";
+import { errorMessage } from "#api/error-message.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 
 export type InterpreterName = "bash" | "python" | "node";
@@ -112,7 +113,7 @@ export function startFailure(error: unknown, argv: readonly string[], paths: Sea
     default:
       return {
         exitCode: 126,
-        message: `${program} cannot be started: ${error instanceof Error ? error.message : error}`,
+        message: `${program} cannot be started: ${errorMessage(error)}`,
       };
   }
 }

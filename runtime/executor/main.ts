@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname, resolve } from "node:path";
+import { errorMessage } from "#api/error-message.ts";
 import type { Clock, Logger } from "#kube/ports.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import { Background } from "#runtime/executor/background.ts";
@@ -63,7 +64,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   const bootTime = clock.now();
   let withoutLibc: string | undefined;
   const libc = await (options.loadLibc ?? loadLibc)().catch((error: unknown) => {
-    withoutLibc = error instanceof Error ? error.message : String(error);
+    withoutLibc = errorMessage(error);
     return undefined;
   });
   const { watchdogMs } = options;

@@ -1,5 +1,6 @@
 /** The executor's port over a channel to its server. */
 import { status } from "@grpc/grpc-js";
+import { errorMessage } from "#api/error-message.ts";
 import {
   AttemptOverError,
   BootIdChangedError,
@@ -143,6 +144,6 @@ export class RemoteExecutor implements ExecutorClient {
 /** Everything that is not an answer of the contract. */
 function unavailable(error: unknown): never {
   if (error instanceof ExecutorUnavailableError) throw error;
-  const details = (error as CallError).details ?? (error instanceof Error ? error.message : String(error));
+  const details = (error as CallError).details ?? errorMessage(error);
   throw new ExecutorUnavailableError(`the executor gave no answer: ${details}`, { cause: error });
 }

@@ -1,4 +1,6 @@
 /** One program that is data, run under a Clock with the retention and back-pressure of a real one. */
+
+import { errorMessage } from "#api/error-message.ts";
 import { type Cancel, type Clock, sleep } from "#kube/ports.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import {
@@ -171,7 +173,7 @@ export class SimulatedExecution {
   #fail(step: SimulatedStep, error: unknown): void {
     if (this.#stop.signal.aborted) return;
     const path = step.kind === "file" ? this.#resolve(step.path) : "";
-    const text = `${path}: ${error instanceof Error ? error.message : error}\n`;
+    const text = `${path}: ${errorMessage(error)}\n`;
     this.#log.output(this.#world.clock.now(), "stderr", new TextEncoder().encode(text));
     this.#end({ cause: "exited", exitCode: 1 });
   }

@@ -9,6 +9,7 @@ import {
   type Logical,
 } from "@actions/expressions/ast";
 import { TokenType } from "@actions/expressions/lexer";
+import { errorMessage } from "#api/error-message.ts";
 import { listOf } from "../field-error.ts";
 import type { Condition, Expression, Template } from "./compile.ts";
 import { fromData, isStructured, toData } from "./data.ts";
@@ -114,7 +115,7 @@ function isOfMatrix({ tree, references }: Expression): boolean {
 
 function faultAt(expression: Expression, text: string, error: unknown): string {
   const { line, column } = positionAt(text, expression.start);
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   return `${text.slice(expression.start, expression.end)} at ${line}:${column}: ${message}`;
 }
 

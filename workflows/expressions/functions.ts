@@ -1,5 +1,6 @@
 import { data, wellKnownFunctions } from "@actions/expressions";
 import type { FunctionDefinition } from "@actions/expressions/funcs/info";
+import { errorMessage } from "#api/error-message.ts";
 import { toData } from "./data.ts";
 import { searches } from "./equal.ts";
 import { limits } from "./limits.ts";
@@ -103,6 +104,6 @@ function fromJSON(value: data.ExpressionData | undefined): data.ExpressionData {
   try {
     return toData(JSON.parse(text));
   } catch (error) {
-    throw new Error(`fromJSON cannot read its argument: ${error instanceof Error ? error.message : error}`);
+    throw new Error(`fromJSON cannot read its argument: ${errorMessage(error)}`);
   }
 }

@@ -1,6 +1,7 @@
 import { type Expr, ExpressionError, Lexer, Parser } from "@actions/expressions";
 import type { Token } from "@actions/expressions/lexer";
 import { TokenType } from "@actions/expressions/lexer";
+import { errorMessage } from "#api/error-message.ts";
 import { listOf } from "../field-error.ts";
 import { foreignNames } from "./foreign.ts";
 import { functionNames, isFunction, isStatusFunction, ownFunctions, statusFunctions } from "./functions.ts";
@@ -105,7 +106,7 @@ function placeTokens(tokens: readonly Token[], source: string): void {
 }
 
 function lexerError(error: unknown, source: string): ParseResult {
-  const text = error instanceof Error ? error.message : String(error);
+  const text = errorMessage(error);
   const position = /Located at position (\d+)/.exec(text)?.[1];
   const offset = position === undefined ? 0 : Number(position) - 1;
   const character = source[offset] ?? "";

@@ -1,4 +1,5 @@
 import { signal } from "@preact/signals";
+import { errorMessage } from "#api/error-message.ts";
 import { type OverflowCookies, refreshPath, type SessionInfo, tokenExpiredReason } from "#console/protocol.ts";
 import { onUnauthorized, RefusedError, send } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
@@ -113,7 +114,7 @@ export async function begin(): Promise<void> {
     try {
       return await logIn(key);
     } catch (error) {
-      farewell.value = error instanceof Error ? error.message : String(error);
+      farewell.value = errorMessage(error);
     }
   }
   const trouble = /^#login=(.+)$/.exec(location.hash)?.[1];

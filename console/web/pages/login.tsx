@@ -1,4 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
+import { errorMessage } from "#api/error-message.ts";
 import type { Logins } from "#console/protocol.ts";
 import { ask } from "../browser/api.ts";
 import { useTitle } from "../browser/page.ts";
@@ -19,7 +20,7 @@ export function Login() {
     try {
       await logIn(token);
     } catch (failure) {
-      setError(failure instanceof Error ? failure.message : String(failure));
+      setError(errorMessage(failure));
     }
   };
   return (

@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
+import { errorMessage } from "#api/error-message.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { StartRequest } from "#console/protocol.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
@@ -63,7 +64,7 @@ function Start({ namespace, name, inputs = {} }: WorkflowPageProps & { readonly 
       const started = await ask<{ name: string }>("POST", pathTo("start", namespace, name), request);
       route(runPath(namespace, started.name));
     } catch (error) {
-      setState({ busy: false, error: error instanceof Error ? error.message : String(error) });
+      setState({ busy: false, error: errorMessage(error) });
     }
   };
   if (!start) return <p class="dim">You may not create WorkflowRuns in {namespace}.</p>;

@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
+import { errorMessage } from "#api/error-message.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { useRights } from "../live/rights.ts";
@@ -58,7 +59,7 @@ function Confirm({ verb: { action, meaning, ends }, namespace, name, onClose }: 
       const done = await ask<{ message?: string }>("POST", pathTo("actions", namespace, name), { action, parameters });
       onClose(done.message ?? `${action} is done`);
     } catch (error) {
-      setState({ busy: false, error: error instanceof Error ? error.message : String(error) });
+      setState({ busy: false, error: errorMessage(error) });
     }
   };
   return (

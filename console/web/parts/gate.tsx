@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { errorMessage } from "#api/error-message.ts";
 import type { PlannedStep } from "#console/protocol.ts";
 import { ask, pathTo } from "../browser/api.ts";
 import { useRights } from "../live/rights.ts";
@@ -33,7 +34,7 @@ export function Gate({ namespace, name, job, step, answers = {} }: Props) {
     try {
       await ask("POST", pathTo("actions", namespace, name), { action: "Resume", parameters: { resume } });
     } catch (error) {
-      setState({ busy: false, error: error instanceof Error ? error.message : String(error) });
+      setState({ busy: false, error: errorMessage(error) });
     }
   };
   return (

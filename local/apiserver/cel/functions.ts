@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import { type Code, codeOf, type Scope } from "./code.ts";
 import { CelError } from "./errors.ts";
 import { compileRegex } from "./regex.ts";
@@ -113,7 +114,7 @@ function compiling(pattern: string, fail: (problem: string) => Error): RegExp {
   try {
     return compileRegex(pattern);
   } catch (error) {
-    throw fail(error instanceof Error ? error.message : String(error));
+    throw fail(errorMessage(error));
   }
 }
 

@@ -2,6 +2,7 @@
  * Regular expressions of schemas and rules are RE2 on the real server. What RE2 does not have must not work here
  * either; what is written differently is translated.
  */
+import { errorMessage } from "#api/error-message.ts";
 
 /** Lookaround and backreferences, with the parts that may not be mistaken for them (escapes, classes). */
 const unsupported = /\\[\s\S]|\[(?:\\[\s\S]|[^\]\\])*\]|(\(\?(?:=|!|<=|<!))/g;
@@ -22,7 +23,7 @@ export function compileRegex(pattern: string): RegExp {
   try {
     return compile(body, flags?.[1] ?? "");
   } catch (error) {
-    throw new Error(`error parsing regexp: ${error instanceof Error ? error.message : String(error)}`, {
+    throw new Error(`error parsing regexp: ${errorMessage(error)}`, {
       cause: error,
     });
   }

@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import { jsonEqual } from "#api/json.ts";
 import { compileRegex } from "../cel/regex.ts";
 import { type FieldError, invalid, noField, notSupported, tooLong, tooMany, typeInvalid } from "../field-errors.ts";
@@ -72,7 +73,7 @@ function compilePattern(pattern: string, path: string): RegExp {
     return compileRegex(pattern);
   } catch (error) {
     throw new Error(
-      `${path}.pattern: Invalid value: ${JSON.stringify(pattern)}: must be a valid regular expression: ${error instanceof Error ? error.message : String(error)}`,
+      `${path}.pattern: Invalid value: ${JSON.stringify(pattern)}: must be a valid regular expression: ${errorMessage(error)}`,
     );
   }
 }

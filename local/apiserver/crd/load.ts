@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { Kind } from "../types.ts";
 import { defineCustomKind } from "./kind.ts";
 import type { CustomResourceDefinition } from "./types.ts";
@@ -12,7 +13,7 @@ export function loadCustomKinds(crds: readonly CustomResourceDefinition[]): Kind
     try {
       return loadCrd(crd);
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       throw new Error(`CustomResourceDefinition ${crd.metadata.name}: ${why}`, { cause: error });
     }
   });

@@ -1,4 +1,5 @@
 import { LineCounter, parseDocument } from "yaml";
+import { errorMessage } from "#api/error-message.ts";
 import { badRequest, unsupportedMediaType } from "#apiserver/errors.ts";
 import { maxJsonDepth } from "#kube/json.ts";
 import type { StatusError } from "#kube/transport.ts";
@@ -129,4 +130,4 @@ function finite(value: unknown, text: string): unknown {
   return value;
 }
 
-const whyOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const whyOf = (error: unknown): string => errorMessage(error);

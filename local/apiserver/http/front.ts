@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { ApiStatus, WatchEvent } from "#api/meta.ts";
 import { methodNotAllowed, noSuchResource } from "#apiserver/errors.ts";
 import { type Extension, type Extensions, extensionAt } from "#apiserver/extensions.ts";
@@ -169,4 +170,4 @@ async function* lines<T>(events: AsyncIterable<T>, line: (event: T) => string): 
 }
 
 const internal = (error: unknown): ApiStatus =>
-  failure(500, "InternalError", `Internal error occurred: ${error instanceof Error ? error.message : String(error)}`);
+  failure(500, "InternalError", `Internal error occurred: ${errorMessage(error)}`);

@@ -1,5 +1,6 @@
 import { type IncomingMessage, type Server, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
+import { errorMessage } from "#api/error-message.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { statusAnswer } from "./message.ts";
 
@@ -34,7 +35,7 @@ export function serveUpgrades(server: Server, upgrades: Upgrades | undefined): v
 
 /** Answers a request for another protocol that is not granted. */
 function refuse(socket: Duplex, error: unknown): void {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   const status = error instanceof StatusError ? error.status : failure(500, "InternalError", message);
   const body = String(statusAnswer(status).body);
   const lines = [

@@ -1,4 +1,5 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { errorMessage } from "#api/error-message.ts";
 import { keepPrivate } from "./private-file.ts";
 
 /** One stored object as a row. */
@@ -124,7 +125,7 @@ function open(file: string): DatabaseSync {
     return database;
   } catch (error) {
     database.close();
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     const message = `${file} cannot be opened: ${why}. Use the version that made it, or delete it to begin anew.`;
     throw new Error(message, { cause: error });
   }

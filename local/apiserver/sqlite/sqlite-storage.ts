@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import { outOfRoom } from "#apiserver/errors.ts";
 import { createMemoryStorage } from "#apiserver/memory-storage.ts";
 import type { Storage } from "#apiserver/storage.ts";
@@ -50,7 +51,7 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
     } catch (error) {
       // Tried again when there is room.
       if (error instanceof DiskFullError) return;
-      const why = error instanceof Error ? error.message : String(error);
+      const why = errorMessage(error);
       broken = new Error(`the state of the local cluster cannot be written: ${why}; it ends here`, { cause: error });
       throw broken;
     }

@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
@@ -164,7 +165,7 @@ const tooMany = () =>
 
 function asStatusError(error: unknown): StatusError {
   if (error instanceof StatusError) return error;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   if (error instanceof ArtifactMissingError) return new StatusError(failure(404, "NotFound", message));
   if (error instanceof ArtifactInvalidError) return new StatusError(failure(403, "Forbidden", message));
   if (error instanceof StoreUnavailableError || error instanceof TransportError) {

@@ -1,4 +1,5 @@
 import { formatDuration } from "#api/duration.ts";
+import { errorMessage } from "#api/error-message.ts";
 import { hash8 } from "#api/hash.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { deadlineOf, silenceMs } from "#api/runs.ts";
@@ -33,7 +34,7 @@ export async function stage(
     return { type: "STAGED" };
   } catch (error) {
     signal.throwIfAborted();
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     if (error instanceof StoreUnavailableError) return { type: "FAILED", reason: "ArtifactStoreUnavailable", message };
     if (error instanceof ArtifactInputError) return { type: "FAILED", reason: "ArtifactInputFailed", message };
     throw error;
@@ -146,7 +147,7 @@ export async function upload(
     ended.throwIfAborted();
     // A transfer that was cut off fails in many ways.
     const error = late.signal.aborted ? late.signal.reason : thrown;
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     if (error instanceof ArtifactInvalidError) return { type: "FAILED", reason: "ArtifactInvalid", message };
     if (error instanceof StoreUnavailableError) return { type: "FAILED", reason: "ArtifactStoreUnavailable", message };
     throw error;

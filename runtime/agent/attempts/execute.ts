@@ -1,5 +1,6 @@
 import { constants } from "node:os";
 import { posix } from "node:path";
+import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { parseTime } from "#api/time.ts";
@@ -64,7 +65,7 @@ export async function start(deps: AgentDeps, request: ExecuteRequest, signal: Ab
     return { type: "STARTED" };
   } catch (error) {
     signal.throwIfAborted();
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     if (error instanceof BootIdChangedError || error instanceof AttemptOverError) {
       return { type: "FAILED", reason: "AttemptLost", message };
     }

@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { withoutDotPrefix } from "#api/paths.ts";
@@ -69,7 +70,7 @@ export async function prepare(
     };
   } catch (error) {
     signal.throwIfAborted();
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     const failed = (reason: RunFailureReason, text = message): Prepared => ({
       event: { type: "FAILED", reason, message: text },
       // Whoever tells of the failure must know what to leave out.

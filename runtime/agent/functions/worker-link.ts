@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import { encodeFrame, type Frame, FrameReader } from "#runtime/link/frames.ts";
 import { answerHead } from "./answer-head.ts";
 import { CallFailedError, type CallFailure, type FunctionAnswer, type FunctionCall } from "./call.ts";
@@ -57,7 +58,7 @@ export class WorkerLink implements Worker {
         else throw new Error("a message that nobody asked for");
       }
     } catch (error) {
-      this.close(`the worker broke the protocol: ${error instanceof Error ? error.message : error}`);
+      this.close(`the worker broke the protocol: ${errorMessage(error)}`);
     }
   }
 

@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { Files } from "#files/port.ts";
 import { type Clock, type Random, sleep } from "#kube/ports.ts";
 import {
@@ -104,7 +105,7 @@ export class WorkerStarter {
           const at = offset;
           offset += data.byteLength;
           this.#patiently(() => executor.input({ ...id, offset: at, data })).catch((error: unknown) =>
-            link.close(`the worker takes no calls: ${error instanceof Error ? error.message : error}`),
+            link.close(`the worker takes no calls: ${errorMessage(error)}`),
           );
         },
         destroy: () => void executor.input({ ...id, offset, data: new Uint8Array(), end: true }).catch(() => {}), // it has ended

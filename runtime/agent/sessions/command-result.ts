@@ -1,5 +1,6 @@
 /** Translates the way in which the executor saw a command end into the last event of its operation. */
 import { constants } from "node:os";
+import { errorMessage } from "#api/error-message.ts";
 import type { SessionFailure } from "#api/session-api.ts";
 import { AttemptOverError, type ExecutionExit, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 import type { OperationEvent } from "./operation.ts";
@@ -8,7 +9,7 @@ export function startFailureOf(error: unknown): { reason: SessionFailure; messag
   if (error instanceof AttemptOverError) {
     return { reason: "AlreadyDone", message: "a command with this id has already run, and was not run again" };
   }
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   return { reason: error instanceof InvalidExecuteRequestError ? "Invalid" : "Lost", message };
 }
 

@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { CommandOperation, TerminalSize } from "#api/session-api.ts";
 import { type Cancel, type Clock, sleep } from "#kube/ports.ts";
 import {
@@ -159,7 +160,7 @@ export class Commands {
       );
     } catch (error) {
       if (this.#closed.aborted) return;
-      const message = error instanceof Error ? error.message : String(error);
+      const message = errorMessage(error);
       operation.add({ type: "failed", seq: seen + 1, reason: "Lost", message });
     } finally {
       clearTimeout();

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { errorMessage } from "#api/error-message.ts";
 import { type SessionFailure, type SessionOperation, type SessionResult, sessionChunkBytes } from "#api/session-api.ts";
 import { type Files, FilesError, type FilesErrorCode, isFilesError } from "#files/port.ts";
 import type { Clock } from "#kube/ports.ts";
@@ -189,7 +190,7 @@ function failureOf(
   paths: SessionPaths,
   signal: AbortSignal,
 ): { reason: SessionFailure; message: string } {
-  const message = paths.shorten(error instanceof Error ? error.message : String(error));
+  const message = paths.shorten(errorMessage(error));
   if (signal.aborted) return { reason: "Cancelled", message: "it was cancelled" };
   if (error instanceof InvalidOperationError || error instanceof ArtifactInvalidError)
     return { reason: "Invalid", message };

@@ -1,3 +1,4 @@
+import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { podPorts } from "#api/pod-layout.ts";
@@ -163,7 +164,7 @@ async function* counted(
       onProgress?.(bytes, of);
     }
   } catch (error) {
-    throw new TransportError(`the connection broke: ${error instanceof Error ? error.message : error}`, {
+    throw new TransportError(`the connection broke: ${errorMessage(error)}`, {
       cause: error,
     });
   }

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
+import { errorMessage } from "#api/error-message.ts";
 import { tokenDirectory } from "#api/pod-layout.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
@@ -125,7 +126,7 @@ function accessOf({ kubeconfig, context }: ClusterChoice, around: ClusterSearchC
         },
       );
     }
-    const message = error instanceof Error ? error.message : String(error);
+    const message = errorMessage(error);
     throw new NoClusterError(message, "`kubectl config get-contexts` lists what there is.", { cause: error });
   }
 }
