@@ -1,70 +1,102 @@
-# Names of Secrets of this namespace for the images below.
+# Names of Secrets in the release namespace that are used to pull the Runtime images.
 imagePullSecrets: []
 
-# Files that Runs leave in $KRUNTIME_ARTIFACTS_DIR, on a volume that all Runtimes of this release share.
+# The artifact store, which keeps the files that Runs write to `$KRUNTIME_ARTIFACTS_DIR`. All Runtimes in this release share it.
 artifacts:
+  # Gives the Runtimes an artifact store. The store is a volume unless you set `artifacts.s3`.
   enabled: false
-  # A bucket in place of the volume, with the fields of spec.artifactStore.s3 (docs/artifact-stores.md), for example
-  # { bucket: artifacts, region: eu-central-1, credentialsSecretName: artifacts }.
+  # Stores artifacts in an S3 bucket instead of a volume. Accepts the fields of a Runtime's `spec.artifactStore.s3` (see
+  # docs/artifact-stores.md), for example `{ bucket: artifacts, region: eu-central-1, credentialsSecretName: artifacts }`.
   s3: {}
-  # Room in the store for the compressed logs of Runs; 0 keeps none. Default 256 MiB.
+  # Maximum number of bytes that the compressed logs of Runs can use in the store. Set this to 0 to store no logs. Defaults to 256
+  # MiB.
   logBudgetBytes: null
+  # Name of the PersistentVolumeClaim for the volume.
   claimName: artifacts
-  # Makes the claim, and keeps it when the release is uninstalled. False when there is one already.
+  # Creates the PersistentVolumeClaim. The claim is kept when you uninstall the release. Set this to `false` to use an existing
+  # claim.
   create: true
+  # Size of the volume.
   size: 10Gi
-  # Default: that of the cluster.
+  # StorageClass of the volume. If empty, the cluster's default StorageClass is used.
   storageClassName: ""
-  # ReadWriteOnce is enough for one node; with more nodes the volume has to be shared by them.
+  # Access modes of the volume. `ReadWriteOnce` is enough for a single-node cluster. With more nodes, the volume must be shared
+  # between them.
   accessModes: [ReadWriteMany]
-  # Gives the volume to user 65532, that of Runtime Pods, by a Job that runs as root. For volumes that belong to root: Kubernetes applies
-  # fsGroup to ReadWriteOnce only, as a rule. Namespaces that enforce `restricted` refuse it; docs/install.md has other ways.
+  # Runs a Job as root that makes user 65532, the user of Runtime Pods, the owner of the volume. Use this if root owns the volume,
+  # because Kubernetes usually applies `fsGroup` only to `ReadWriteOnce` volumes. Namespaces that enforce the `restricted` Pod
+  # Security Standard reject the Job. See docs/install.md for alternatives.
   chown: false
 
-# Runtimes by name. Add your own, or switch one off with `enabled: false`.
+# The Runtimes to create, by name. You can add your own. Every Runtime accepts the values that are listed for `bash`.
 runtimes:
+  # A Runtime for Bash scripts.
   bash:
+    # Creates this Runtime.
     enabled: true
+    # The image in which Runs execute.
     image:
+      # Image repository.
       repository: kruntimes/bash
-      # Default: the appVersion of the chart.
+      # Image tag. Defaults to the `appVersion` of the chart.
       tag: ""
+      # Image digest, in the form `sha256:...`. Takes precedence over the tag.
       digest: ""
-      # Default: as Kubernetes chooses by the tag.
+      # Image pull policy. If empty, Kubernetes chooses the policy based on the tag.
       pullPolicy: ""
-    interpreter: bash # for scripts without #!
-    replicas: 2 # warm Pods
-    runs: 2 # at a time in each Pod
-    # Pods for one Run each (`isolation: Pod`), for example { warm: 2, max: 20 }; and a sandboxed container runtime such as gvisor.
+    # Interpreter for scripts that have no shebang line: `bash`, `python` or `node`.
+    interpreter: bash
+    # Number of warm Pods.
+    replicas: 2
+    # Number of Runs that each Pod can execute at the same time.
+    runs: 2
+    # Pods that each serve a single Run with `isolation: Pod`, for example `{ warm: 2, max: 20 }`.
     isolatedPods: {}
+    # Name of the RuntimeClass for the Pods. Use this to select a sandboxed container runtime, such as gVisor.
     runtimeClassName: ""
+    # Resource requests and limits of the container that executes Runs.
     resources:
       requests: { cpu: 250m, memory: 256Mi }
       limits: { memory: 2Gi }
-    # A core/v1 volume source for /workspace.
+    # The volume to mount at `/workspace`, as a Kubernetes volume source.
     workspace:
       emptyDir: { sizeLimit: 10Gi }
-    # Names of Secrets and ConfigMaps of this namespace that Runs may refer to.
+    # Names of the Secrets in this namespace that Runs may refer to.
     secrets: []
+    # Names of the ConfigMaps in this namespace that Runs may refer to.
     configMaps: []
-    # Annotations of the ServiceAccount runtime-NAME, for example { eks.amazonaws.com/role-arn: ARN }.
+    # The ServiceAccount `runtime-NAME`, which the Pods use.
     serviceAccount:
+      # Annotations for the ServiceAccount, for example `{ eks.amazonaws.com/role-arn: ARN }`.
       annotations: {}
-    # How long a Pod that is replaced may keep its work.
+    # How long a Pod that is being replaced can continue its work.
     drainTimeout: 5m
+    # Environment variables for the container that executes Runs.
     env: []
+    # Node selector for the Pods.
     nodeSelector: {}
+    # Tolerations for the Pods.
     tolerations: []
+    # Affinity rules for the Pods.
     affinity: {}
+  # A Runtime for Python scripts.
   python:
+    # Creates this Runtime.
     enabled: true
+    # The image in which Runs execute.
     image: { repository: kruntimes/python, tag: "", digest: "", pullPolicy: "" }
+    # Interpreter for scripts that have no shebang line: `bash`, `python` or `node`.
     interpreter: python
+    # Number of warm Pods.
     replicas: 2
+    # Number of Runs that each Pod can execute at the same time.
     runs: 2
+    # Resource requests and limits of the container that executes Runs.
     resources:
       requests: { cpu: 250m, memory: 512Mi }
       limits: { memory: 4Gi }
+    # The volume to mount at `/workspace`, as a Kubernetes volume source.
     workspace:
       emptyDir: { sizeLimit: 10Gi }
+    # How long a Pod that is being replaced can continue its work.
     drainTimeout: 5m

@@ -1,209 +1,278 @@
-# The platform's image: scheduler, controller, webhook, and the agent and the injector in every Runtime Pod.
+# The kruntimes image. Every component runs from it, including the agent and the injector in each Runtime Pod.
 image:
+  # Image repository.
   repository: kruntimes/kruntimes
-  # Default: the appVersion of the chart.
+  # Image tag. Defaults to the `appVersion` of the chart.
   tag: ""
-  # sha256:...; wins over the tag.
+  # Image digest, in the form `sha256:...`. Takes precedence over the tag.
   digest: ""
-  # Default: as Kubernetes chooses by the tag.
+  # Image pull policy. If empty, Kubernetes chooses the policy based on the tag.
   pullPolicy: ""
 
-# Names of Secrets of the release's namespace for that image.
+# Names of Secrets in the release namespace that are used to pull the kruntimes image.
 imagePullSecrets: []
 
-# Default: kruntimes, or RELEASE-kruntimes when the release has another name.
+# Prefix for the names of the objects that the chart creates. Defaults to the release name if it contains `kruntimes`, and to
+# `RELEASE-kruntimes` otherwise.
 fullnameOverride: ""
 
+# The control plane consists of the CRDs, admission control, the scheduler and the controller. A cluster has one control plane.
 controlPlane:
-  # Kinds, admission, scheduler and controller, which a cluster has once. Helm leaves them out of a second release by itself; tools
-  # that only render templates need false for that.
+  # Installs the control plane. Helm automatically omits it from a second release in the same cluster. If your tool only renders
+  # templates, set this to `false` for the second release.
   enabled: true
 
+# OpenTelemetry tracing.
 tracing:
-  # Where the controller sends a trace of each WorkflowRun (OTLP over HTTP), e.g. http://collector.monitoring:4318/v1/traces.
+  # URL to which the controller sends a trace of each WorkflowRun, using OTLP over HTTP. For example,
+  # `http://collector.monitoring:4318/v1/traces`. If empty, no traces are sent.
   endpoint: ""
 
+# The CustomResourceDefinitions (CRDs) of kruntimes.
 crds:
-  # The kinds, kept when the release is uninstalled. False when something else installs them.
+  # Installs the CRDs. They are kept when you uninstall the release. Set this to `false` if you install them another way.
   install: true
 
-# Places Runs on Pods. One replica works, the others stand by.
+# The scheduler assigns Runs to Pods. One replica is the leader, and the others are on standby.
 scheduler: &component
+  # Number of replicas.
   replicas: 2
-  logLevel: info # debug, info, warn, error
+  # Log level: `debug`, `info`, `warn` or `error`.
+  logLevel: info
+  # Resource requests and limits of each replica.
   resources:
     requests: { cpu: 100m, memory: 128Mi }
     limits: { memory: 1Gi }
+  # Additional labels for the Pods.
   podLabels: {}
+  # Additional annotations for the Pods.
   podAnnotations: {}
+  # Node selector for the Pods.
   nodeSelector: {}
+  # Tolerations for the Pods.
   tolerations: []
+  # Affinity rules for the Pods.
   affinity: {}
-  # Default: spread over nodes and zones where possible.
+  # Topology spread constraints for the Pods. If empty, the Pods are spread across nodes and zones where possible.
   topologySpreadConstraints: []
+  # Name of the PriorityClass for the Pods.
   priorityClassName: ""
 
-# Keeps pools, workspaces and workflows as their objects say. One replica works, the others stand by.
+# The controller reconciles Runtimes, workspaces and workflows. One replica is the leader, and the others are on standby.
 controller:
   <<: *component
-  # TTL that the workspace of a job gets when the job is over: time to look at its files.
+  # How long the workspace of a job is kept after the job finishes, so that you can inspect its files.
   jobWorkspaceTTL: 1h
-  # How often the artifacts of each Runtime are swept: those of Runs that are gone go, unless somebody still refers to
-  # them. What is younger than this is left alone. A change replaces all Pods of Runtimes with an artifact store.
+  # How often the artifacts of each Runtime are garbage collected. The artifacts of a deleted Run are removed unless another
+  # object still refers to them or they are newer than this interval. Changing this value replaces all Pods of the Runtimes that
+  # have an artifact store.
   artifactSweepInterval: 1h
-  # How long a WorkflowAction is kept after it was answered.
+  # How long a WorkflowAction is kept after it has been processed.
   actionTTL: 24h
-  # spec.shutdown of WorkflowRuns, and changes of spec.suspend after their start: honour, or ignore as the next release does.
+  # How to handle two deprecated ways to control a WorkflowRun: setting `spec.shutdown`, and changing `spec.suspend` after the
+  # start. Use `honour` to apply them, or `ignore` to ignore them, as the next release will.
   deprecatedSpecFields: honour
 
-# Says no to objects before they are stored. All replicas work.
+# The admission webhook validates objects before they are stored. All replicas serve requests.
 webhook:
   <<: *component
+  # Resource requests and limits of each replica.
   resources:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 512Mi }
-  # What happens to Runs, Runtimes and workspaces while no replica answers: Fail or Ignore. Runs that use a workspace are
-  # always refused then, workflows never: the controller checks them again.
+  # What happens to requests for Runs, Runtimes and workspaces while the webhook is unavailable: `Fail` or `Ignore`. Regardless of
+  # this value, Runs that use a workspace and Workflows that have triggers are rejected. Other workflow objects are accepted,
+  # because the controller validates them again.
   failurePolicy: Fail
-  # Takes metadata.managedFields from new Runs, but for those of a server-side apply: their writes then cost the API server a quarter
-  # less. false keeps the record of who wrote which field. Default: true, but false with clientCAConfigMap.
+  # Removes `metadata.managedFields` from new Runs, except those created by server-side apply. This makes each write of a Run
+  # about 25% cheaper for the API server. Set this to `false` to keep the record of which client wrote each field. Defaults to
+  # `true`, or to `false` if `webhook.clientCAConfigMap` is set.
   trimRuns: null
-  # A ConfigMap with ca.crt, the authority of the certificate by which the API server is to prove itself; nobody else is answered
-  # then. The API server has to be told first: docs/install.md. Empty: whoever reaches the webhook is answered.
+  # Name of a ConfigMap whose `ca.crt` is the certificate authority (CA) that signed the API server's client certificate. If set,
+  # the webhook rejects all other clients, so configure the API server first (see docs/install.md). If empty, the webhook accepts
+  # requests from any client that can reach it.
   clientCAConfigMap: ""
-  # Of this one and of the runExtensionAPI: their certificates are of the same authority.
+  # Serving certificates for the webhook and the extension API server. The same CA signs both.
   tls:
-    # One of: chart (made here, kept across upgrades; not for GitOps, where each rendering would make a new one),
-    # secret (existingSecret), cert-manager.
+    # Where the certificates come from: `chart`, `secret` or `cert-manager`. With `chart`, the chart generates them and keeps them
+    # across upgrades. Do not use `chart` with GitOps tools, because each rendering would generate new certificates. With
+    # `secret`, you provide them in `existingSecret`.
     source: chart
-    # secret: a kubernetes.io/tls Secret for SERVICE.NAMESPACE.svc, and the PEM of the authority that signed it.
+    # Name of a `kubernetes.io/tls` Secret with a certificate for `SERVICE.NAMESPACE.svc`. Required if `source` is `secret`.
     existingSecret: ""
+    # PEM certificate of the CA that signed the certificate in `existingSecret`. Required if `source` is `secret`.
     caBundle: ""
-    # cert-manager: the issuer; default one of the chart's own that signs itself.
-    issuerRef: {} # { name, kind, group }
-    # chart: how long the certificate is good for, in days. Delete its Secret and upgrade to get a new one.
+    # The issuer to use if `source` is `cert-manager`, as `{ name, kind, group }`. If empty, the chart creates a self-signed CA
+    # and an issuer for it.
+    issuerRef: {}
+    # Number of days for which a certificate is valid if `source` is `chart`. To renew a certificate, delete its Secret and
+    # upgrade the release.
     validDays: 3650
 
-# Serves the logs of Runs behind the API server (logs.kruntimes.io). All replicas work. While none of them answers, no namespace
-# of the cluster can be deleted: that is how aggregated APIs are.
+# The extension API server serves the logs of Runs (`logs.kruntimes.io`) and sessions (`sessions.kruntimes.io`) through the
+# Kubernetes API server. All replicas serve requests. As with any aggregated API, no namespace in the cluster can be deleted while
+# all replicas are unavailable.
 runExtensionAPI:
-  # Exactly one release of a cluster may own the API: false for the others.
+  # Installs the extension API server. Only one release in a cluster can own these APIs, so set this to `false` for any other
+  # release.
   enabled: true
   <<: *component
+  # Resource requests and limits of each replica.
   resources:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 1Gi }
+  # Name of the PriorityClass for the Pods.
   priorityClassName: system-cluster-critical
+  # Serving certificate for the extension API server. Set these values only if `webhook.tls.source` is `secret`.
   tls:
-    # With webhook.tls.source=secret: a kubernetes.io/tls Secret for SERVICE.NAMESPACE.svc, and the PEM of the authority that
-    # signed it (default: webhook.tls.caBundle).
+    # Name of a `kubernetes.io/tls` Secret with a certificate for `SERVICE.NAMESPACE.svc`. Required if `webhook.tls.source` is
+    # `secret`.
     existingSecret: ""
+    # PEM certificate of the CA that signed the certificate in `existingSecret`. Defaults to `webhook.tls.caBundle`.
     caBundle: ""
 
-# The console in browsers, for everybody who has a token of the cluster (docs/console.md). It has no rights of its own. All replicas
-# work.
+# The web console (see docs/console.md). Anyone who has a token for the cluster can log in. The console acts with the permissions
+# of that user, and has no permissions itself. All replicas serve requests.
 console:
+  # Installs the console.
   enabled: false
   <<: *component
+  # Resource requests and limits of each replica.
   resources:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 512Mi }
+  # Serving certificate for the console.
   tls:
-    # A kubernetes.io/tls Secret for the name by which people open it. Default: a certificate for SERVICE.NAMESPACE.svc from
-    # webhook.tls.source; what is in front of the console has to trust its authority then.
+    # Name of a `kubernetes.io/tls` Secret with a certificate for the host name at which users open the console. If empty, a
+    # certificate for `SERVICE.NAMESPACE.svc` is issued according to `webhook.tls.source`, and any proxy in front of the console
+    # must trust its CA.
     existingSecret: ""
-  # Single sign-on, beside tokens: the issuer that the API server trusts, and a client with the redirect URI
-  # https://HOST/login/callback.
+  # Single sign-on with OpenID Connect (OIDC), in addition to logging in with a token.
   oidc:
+    # URL of an OIDC issuer that the API server trusts. If empty, single sign-on is disabled.
     issuerURL: ""
+    # ID of the OIDC client. Register the client with the redirect URI `https://HOST/login/callback`.
     clientID: ""
-    # A Secret whose `client-secret` is that of the client; empty for a public one.
+    # Name of a Secret that holds the client secret under the key `client-secret`. Leave this empty for a public client.
     existingSecret: ""
-    # Some issuers need `groups` to include groups, and most need `offline_access` to issue a refresh token (docs/console.md).
+    # Scopes to request. Some issuers need `groups` to include groups, and most need `offline_access` to issue a refresh token
+    # (see docs/console.md).
     scopes: [openid, profile, email]
-    # Additional parameters of the authorization request, for example { prompt: consent }.
+    # Additional parameters for the authorization request, for example `{ prompt: consent }`.
     authParams: {}
-    # A ConfigMap with ca.crt, the authority of the issuer; empty when everybody trusts it.
+    # Name of a ConfigMap whose `ca.crt` is the CA that signed the issuer's certificate. Leave this empty if the certificate is
+    # publicly trusted.
     caConfigMap: ""
+  # Login sessions of the console.
   session:
-    # A Secret whose `key` has 32 random bytes: they encrypt the cookies of logins. Default: one of the chart's own, kept across
-    # upgrades; not for GitOps, where each rendering would make a new one and log everybody out.
+    # Name of a Secret that holds 32 random bytes under the key `key`, which encrypt the login cookies. If empty, the chart
+    # generates a key and keeps it across upgrades. Set this if you use a GitOps tool, because each rendering would generate a new
+    # key and log out every user.
     existingSecret: ""
 
-# The Runtime Gateway: functions and tasks for programs outside the cluster (docs/gateway.md). All replicas work.
+# The gateway lets programs outside the cluster call functions, submit tasks and connect to sessions (see docs/gateway.md). All
+# replicas serve requests.
 gateway:
+  # Installs the gateway.
   enabled: false
   <<: *component
+  # Resource requests and limits of each replica.
   resources:
     requests: { cpu: 100m, memory: 128Mi }
     limits: { memory: 512Mi }
-  # By which clients reach it, for example https://runtimes.example.com. Default: its Service, for programs in the cluster.
+  # URL at which clients reach the gateway, for example `https://runtimes.example.com`. Defaults to the address of the gateway's
+  # Service, which only works inside the cluster.
   url: ""
-  # Writes that address into the ConfigMap kruntimes-gateway of namespace kube-public, where krt and the SDKs look for it. One
-  # release of a cluster can.
+  # Publishes the URL in the ConfigMap `kruntimes-gateway` in the `kube-public` namespace, where `krt` and the SDKs look for it.
+  # Only one release in a cluster can do this.
   advertise: true
-  # Origins of web pages that may call the gateway from a browser (CORS), for example [https://app.example.com].
+  # Origins of the web pages that may call the gateway from a browser (CORS), for example `[https://app.example.com]`.
   allowedOrigins: []
-  # A ConfigMap whose ca.crt has signed certificates of users, who may then call functions and connect to sessions without a token.
-  # Whoever has its key can be every user here. Where the cluster's own authority signs them: kube-root-ca.crt.
+  # Name of a ConfigMap whose `ca.crt` is the CA that signs the client certificates of users. These users can then call functions
+  # and connect to sessions without a token. Anyone who has the CA's private key can act as any user at the gateway. If the
+  # cluster's CA signs the certificates, use `kube-root-ca.crt`.
   clientCAConfigMap: ""
+  # Serving certificate for the gateway.
   tls:
-    # A kubernetes.io/tls Secret for the name in the url, and the PEM of the authority that signed it if clients do not know that.
-    # Default: a certificate for that name and SERVICE.NAMESPACE.svc from webhook.tls.source.
+    # Name of a `kubernetes.io/tls` Secret with a certificate for the host name in `gateway.url`. If empty, a certificate for that
+    # host name and for `SERVICE.NAMESPACE.svc` is issued according to `webhook.tls.source`.
     existingSecret: ""
+    # PEM certificate of the CA that signed the gateway's certificate. Set this if clients do not already trust that CA.
     caBundle: ""
 
-# The agent in every Runtime Pod. A change replaces all Pods of all Runtimes, one pool at a time as each drains.
+# The agent runs in every Runtime Pod. Changing these values replaces all Pods of all Runtimes. The old Pods are drained first.
 agent:
-  # Secrets for the platform's image; they have to exist in every namespace that has Runtimes.
+  # Names of the Secrets that Runtime Pods use to pull the kruntimes image. They must exist in every namespace that has Runtimes.
   imagePullSecrets: []
+  # Resource requests and limits of the agent container.
   resources:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 512Mi }
 
-# Admission policies of the API server itself: who may make which change of status, agents only that of their own Pod.
+# ValidatingAdmissionPolicies, which the API server enforces.
 policies:
+  # Installs the policies that restrict which component can make each status change. For example, an agent can only update the
+  # Runs on its own Pod.
   enabled: true
-  # Whoever creates a WorkflowAction needs its verb (suspend, resume, stop, terminate, retry) on that WorkflowRun.
+  # Requires a user who creates a WorkflowAction to have the matching verb (`suspend`, `resume`, `stop`, `terminate` or `retry`)
+  # on the WorkflowRun.
   workflowActionVerbs: false
 
+# Access to sessions.
 sessions:
-  # Requires the verb create on runs/session, in addition to get, to connect to a session. Recommended: without it, a read-only role
-  # with get on every resource can run commands in sessions (docs/security.md).
+  # Requires the verb `create` on `runs/session`, in addition to `get`, to connect to a session. This is recommended: without it,
+  # a read-only role with `get` on every resource can run commands in sessions (see docs/security.md).
   requireCreate: false
 
+# Permissions for users.
 rbac:
-  # Adds rights on our kinds to the ClusterRoles view, edit and admin of the cluster.
+  # Adds permissions for kruntimes resources to the default ClusterRoles `view`, `edit` and `admin`.
   aggregateToDefaultRoles: true
 
+# Protection against voluntary disruptions, such as node drains.
 podDisruptionBudgets:
+  # Creates a PodDisruptionBudget for each component that has more than one replica.
   enabled: true
 
+# Restrictions on incoming traffic to the components.
 networkPolicies:
+  # Creates a NetworkPolicy for each component.
   enabled: true
-  # From where the API server calls webhook and run-extension-api: NetworkPolicyPeers, as [{ ipBlock: { cidr: 10.0.0.10/32 } }].
-  # Default: from everywhere, because it has no Pod that could be selected.
+  # Sources from which the API server calls the webhook and the extension API server, as a list of NetworkPolicyPeers. For
+  # example, `[{ ipBlock: { cidr: 10.0.0.10/32 } }]`. If empty, all sources are allowed, because a Pod selector cannot match the
+  # API server.
   apiServerFrom: []
-  # Who may scrape metrics: NetworkPolicyPeers. Default: every Pod of the cluster.
+  # Sources that may scrape metrics, as a list of NetworkPolicyPeers. The default allows every Pod in the cluster.
   metricsFrom:
     - namespaceSelector: {}
 
+# API Priority and Fairness.
 flowSchemas:
-  # API priority and fairness: open sessions hold no seats, and scheduler and controller rank with those of Kubernetes.
+  # Creates FlowSchemas that exempt open sessions from the API server's concurrency limits, and that give the scheduler and the
+  # controller the same priority as their Kubernetes counterparts.
   enabled: true
 
+# Integration with Prometheus and Grafana.
 metrics:
-  # The alerts of monitoring/alerts.yaml, for the Prometheus operator.
+  # Alerting rules.
   prometheusRule:
+    # Creates a PrometheusRule with the alerts in `monitoring/alerts.yaml`. Requires the Prometheus Operator.
     enabled: false
+    # Additional labels for the PrometheusRule.
     labels: {}
-  # monitoring/dashboard.json as a ConfigMap, with the label that Grafana's sidecar looks for.
+  # The Grafana dashboard.
   dashboard:
+    # Creates a ConfigMap with the dashboard in `monitoring/dashboard.json`.
     enabled: false
+    # Additional labels for the ConfigMap. The default is the label that Grafana's sidecar looks for.
     labels: { grafana_dashboard: "1" }
+  # Scraping of metrics.
   serviceMonitor:
-    # Needs the CustomResourceDefinitions of the Prometheus operator.
+    # Creates a ServiceMonitor for each component. Requires the CRDs of the Prometheus Operator.
     enabled: false
+    # How often Prometheus scrapes the metrics.
     interval: 30s
+    # Timeout for each scrape.
     scrapeTimeout: 10s
+    # Additional labels for the ServiceMonitors.
     labels: {}
