@@ -35,9 +35,9 @@ export async function main(args: readonly string[]): Promise<void> {
     port: flags.probePort,
     logger,
     routes: probeRoutes({
-      notReady: () => (gateway === undefined ? "it does not know yet which functions are ready" : undefined),
+      notReady: () => (gateway === undefined ? "the list of ready functions has not synced yet" : undefined),
       metrics: () => [
-        single("kruntimes_gateway_requests", "gauge", "Requests at work.", gateway?.atWork ?? 0),
+        single("kruntimes_gateway_requests", "gauge", "Number of requests in progress.", gateway?.atWork ?? 0),
         single(
           "kruntimes_gateway_certificate_expiry_timestamp_seconds",
           "gauge",

@@ -1,4 +1,4 @@
-/** The OpenAPI document of the gateway, by which programs and the SDKs know its routes. */
+/** The gateway's OpenAPI document, which describes its routes for programs and SDKs. */
 
 import { framingHeader } from "#api/function-stream.ts";
 import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
@@ -11,16 +11,16 @@ const reference = (name: string) => ({ $ref: `#/components/schemas/${name}` });
 const json = (schema: object) => ({ "application/json": { schema } });
 const inPath = (name: string, description: string) => ({ name, in: "path", required: true, schema: text, description });
 
-const namespace = inPath("namespace", "Namespace in the cluster.");
-const failed = { description: "The platform did not do it; the reason tells why.", content: json(reference("Status")) };
-const task = { description: "The task as it is now.", content: json(reference("Task")) };
+const namespace = inPath("namespace", "The Kubernetes namespace.");
+const failed = { description: "The request failed. The `reason` field identifies the cause.", content: json(reference("Status")) };
+const task = { description: "The current state of the task.", content: json(reference("Task")) };
 const wait = {
   name: "wait",
   in: "query",
   schema: text,
-  description: "Answers when the task has ended, or after this time: a duration such as 30s, at most 60s.",
+  description: "How long to wait for the task to finish before responding, such as 30s. The maximum is 60s.",
 };
-const callId = { name: callIdHeader, in: "header", schema: text, description: "Names the call in logs." };
+const callId = { name: callIdHeader, in: "header", schema: text, description: "An ID that identifies the call in logs." };
 const framing = {
   name: framingHeader,
   in: "header",
@@ -30,7 +30,7 @@ const framing = {
 const anything = { "*/*": { schema: {} } };
 const answered = {
   description:
-    "What the handler has answered; JSON, bytes, lines of JSON (application/x-ndjson) or server-sent events.",
+    "The handler's response: JSON, bytes, newline-delimited JSON (application/x-ndjson) or server-sent events.",
   content: anything,
 };
 const ofTask = [namespace, inPath("name", "Name of the task.")];
@@ -38,13 +38,13 @@ const idempotencyKey = {
   name: "idempotency-key",
   in: "header",
   schema: { ...text, maxLength: 255 },
-  description: "What comes again with the same key runs once.",
+  description: "If you repeat a request with the same key, the task or session is created only once.",
 };
 const ofSession = [namespace, inPath("name", "Name of the session.")];
 const ofFunction = [namespace, inPath("name", "Name of the function.")];
 
 const passed = {
-  summary: "Calls a function that looks at method, path and headers",
+  summary: "Sends an HTTP request to a function, with its method, path and headers",
   responses: { default: answered },
 };
 const anyMethod = Object.fromEntries(
@@ -56,7 +56,7 @@ export const openApi = {
   info: {
     title: "kruntimes Runtime Gateway",
     version: "v1",
-    description: `Functions, sessions and tasks on warm Pods. An answer of the platform itself has the header ${failureHeader}.`,
+    description: `Call functions, open sessions and run tasks on warm Pods. Errors that come from kruntimes instead of a handler have the header ${failureHeader}.`,
   },
   security: [{ token: [] }],
   paths: {
@@ -72,10 +72,10 @@ export const openApi = {
       parameters: [namespace],
       get: {
         operationId: "listFunctions",
-        summary: "Functions that are ready",
+        summary: "Lists the functions that are ready",
         responses: {
           200: {
-            description: "In the order of their names.",
+            description: "The functions, sorted by name.",
             content: json({ type: "object", properties: { items: { type: "array", items: reference("Function") } } }),
           },
           default: failed,
@@ -88,36 +88,36 @@ export const openApi = {
         operationId: "callFunction",
         summary: "Calls a function",
         parameters: [callId, framing],
-        requestBody: { description: "What the handler gets; at most 1 MiB.", content: anything },
+        requestBody: { description: "The input for the handler. The maximum size is 1 MiB.", content: anything },
         responses: { 200: answered, default: failed },
       },
     },
     "/v1/namespaces/{namespace}/functions/{name}/http": { parameters: ofFunction, ...anyMethod },
     "/v1/namespaces/{namespace}/functions/{name}/http/{path}": {
-      parameters: [...ofFunction, inPath("path", "What the handler gets as its path.")],
+      parameters: [...ofFunction, inPath("path", "The path that is passed to the handler.")],
       ...anyMethod,
     },
     "/v1/namespaces/{namespace}/sessions": {
       parameters: [namespace],
       post: {
         operationId: "openSession",
-        summary: "Opens a session; `wait` waits until it is Ready",
+        summary: "Opens a session. Set `wait` to wait until it is Ready",
         parameters: [wait, idempotencyKey],
         requestBody: { required: true, content: json(reference("RunSpec")) },
-        responses: { 200: { ...task, description: "It was opened before." }, 201: task, default: failed },
+        responses: { 200: { ...task, description: "A session with this idempotency key already exists." }, 201: task, default: failed },
       },
     },
     "/v1/namespaces/{namespace}/sessions/{name}": {
       parameters: ofSession,
       get: {
         operationId: "getSession",
-        summary: "A session",
+        summary: "Returns a session",
         parameters: [wait],
         responses: { 200: task, default: failed },
       },
       delete: {
         operationId: "closeSession",
-        summary: "Ends a session after what it has accepted; its end and its artifacts are read as those of a task",
+        summary: "Ends a session after its accepted operations finish. Read its result and artifacts through the task routes",
         responses: { 200: task, default: failed },
       },
     },
@@ -125,8 +125,8 @@ export const openApi = {
       parameters: ofSession,
       get: {
         operationId: "connectToSession",
-        summary: `A WebSocket with the subprotocol ${sessionProtocol}`,
-        responses: { 101: { description: "Operations follow." }, default: failed },
+        summary: `Opens a WebSocket with the subprotocol ${sessionProtocol}`,
+        responses: { 101: { description: "The WebSocket is open and accepts operations." }, default: failed },
       },
     },
     "/v1/namespaces/{namespace}/tasks": {
@@ -136,15 +136,15 @@ export const openApi = {
         summary: "Submits a task",
         parameters: [wait, idempotencyKey],
         requestBody: { required: true, content: json(reference("RunSpec")) },
-        responses: { 200: { ...task, description: "It was submitted before." }, 201: task, default: failed },
+        responses: { 200: { ...task, description: "A task with this idempotency key already exists." }, 201: task, default: failed },
       },
     },
     "/v1/namespaces/{namespace}/tasks/{name}": {
       parameters: ofTask,
-      get: { operationId: "getTask", summary: "A task", parameters: [wait], responses: { 200: task, default: failed } },
+      get: { operationId: "getTask", summary: "Returns a task", parameters: [wait], responses: { 200: task, default: failed } },
       delete: {
         operationId: "cancelTask",
-        summary: "Asks a task to end",
+        summary: "Cancels a task",
         responses: { 200: task, default: failed },
       },
     },
@@ -152,10 +152,10 @@ export const openApi = {
       parameters: ofTask,
       get: {
         operationId: "followTask",
-        summary: "The task at each change, until it has ended",
+        summary: "Streams each change to a task until it finishes",
         responses: {
           200: {
-            description: "Each event has a Task as its data.",
+            description: "The data of each event is a Task.",
             content: { "text/event-stream": { schema: text } },
           },
           default: failed,
@@ -166,16 +166,16 @@ export const openApi = {
       parameters: [...ofTask, inPath("artifact", "Name of the artifact.")],
       get: {
         operationId: "getArtifact",
-        summary: "What a task has stored",
+        summary: "Downloads an artifact of a task",
         responses: {
-          200: { description: "Its bytes; the etag is their digest.", content: anything },
+          200: { description: "The contents of the artifact. The ETag header contains its digest.", content: anything },
           default: failed,
         },
       },
     },
   },
   components: {
-    securitySchemes: { token: { type: "http", scheme: "bearer", description: "A token of the cluster." } },
+    securitySchemes: { token: { type: "http", scheme: "bearer", description: "A Kubernetes bearer token." } },
     schemas: {
       Function: {
         type: "object",
@@ -189,7 +189,7 @@ export const openApi = {
           name: text,
           namespace: text,
           phase: { enum: runPhases },
-          done: { type: "boolean", description: "It has ended, however it did." },
+          done: { type: "boolean", description: "Whether the task has finished, successfully or not." },
           reason: text,
           message: text,
           exitCode: { type: "integer" },

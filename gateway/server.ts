@@ -87,7 +87,7 @@ export async function serveGateway(options: ServeGatewayOptions): Promise<Gatewa
     for (const [name, value] of Object.entries(headers)) reply.raw.setHeader(name, value);
     if (isPreflight(request)) return reply.code(204).send();
     if (request.is404) {
-      const message = `there is no ${request.method} ${request.url.split("?")[0]}; GET /openapi.json lists what there is`;
+      const message = `no route matches ${request.method} ${request.url.split("?")[0]}; GET /openapi.json lists the routes`;
       throw new StatusError(failure(404, "NotFound", message));
     }
     if (request.routeOptions.config.isPublic) return;
@@ -136,15 +136,15 @@ function statusOf(error: unknown, limits: GatewayLimits): StatusError {
   if (error instanceof StatusError) return error;
   if (error instanceof DeletedError) return new StatusError(failure(404, "NotFound", error.message));
   if (error instanceof TransportError) {
-    const message = "the API server does not answer, so nobody can say what you may do; try again in a moment";
+    const message = "could not check your permissions because the API server did not respond; try again in a moment";
     return new StatusError(failure(503, "ServiceUnavailable", message), 1000, { cause: error });
   }
   if (isFastifyError(error)) {
     const { statusCode = 400, message } = error;
     if (statusCode !== 413) return new StatusError(failure(statusCode, "BadRequest", message));
-    return new StatusError(failure(413, "RequestEntityTooLarge", `a request takes at most ${limits.bodyBytes} bytes`));
+    return new StatusError(failure(413, "RequestEntityTooLarge", `the request body exceeds the limit of ${limits.bodyBytes} bytes`));
   }
-  return new StatusError(failure(500, "InternalError", "the gateway could not answer; its log has the error"));
+  return new StatusError(failure(500, "InternalError", "internal error in the gateway; see its log for details"));
 }
 
 const isFastifyError = (error: unknown): error is FastifyError =>

@@ -64,7 +64,7 @@ function readAccess(answer: unknown): Access {
   const status = Object(Object(answer).status) as { [field: string]: unknown };
   const { allowed, denied, reason, evaluationError } = status;
   if (typeof allowed !== "boolean" || (denied !== undefined && typeof denied !== "boolean")) {
-    throw new MalformedAccessReviewError("the answer to the SubjectAccessReview does not say whether it is allowed");
+    throw new MalformedAccessReviewError("the SubjectAccessReview response does not specify whether access is allowed");
   }
   if (allowed && denied !== true) return { allowed: true };
   return {

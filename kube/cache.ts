@@ -222,7 +222,7 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
       try {
         return index.valuesOf(object);
       } catch (error) {
-        this.#logger.error("index function failed; the object is not found by it", { index: name, key, error });
+        this.#logger.error("index function failed; the object is missing from this index", { index: name, key, error });
         return [];
       }
     };

@@ -29,7 +29,7 @@ export function callLimit(request: ApiRequest, clock: Clock, closing: AbortSigna
   const ms = request.timeoutMs ?? DEFAULT_TIMEOUT_MS;
   let isOver = false;
   let due = clock.monotonic() + ms;
-  const expire = () => own.abort(new TransportError(`${what}: no answer within ${ms} ms`));
+  const expire = () => own.abort(new TransportError(`${what}: no response within ${ms} ms`));
   let cancel = clock.after(ms, expire);
   const abort = () => own.abort(new TransportError(`${what}: aborted`, { cause: request.signal?.reason }));
   const close = () => own.abort(new TransportError(`${what}: the transport is closed`));

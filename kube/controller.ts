@@ -59,7 +59,7 @@ export class PassOverdueError extends Error {
   override readonly name = "PassOverdueError";
 
   constructor(controller: string, key: string, ms: number) {
-    super(`${controller}: the pass over ${key} took longer than ${ms} ms`);
+    super(`${controller}: reconciling ${key} took longer than ${ms} ms`);
   }
 }
 
@@ -91,7 +91,7 @@ export function createController(options: ControllerOptions): Controller {
     try {
       const outcome = await reconcile(key, limit.signal);
       // A time that could not be read would otherwise mean "at once", again and again.
-      if (outcome.kind === "after" && Number.isNaN(outcome.ms)) throw new Error(`no time to wait: ${outcome.why}`);
+      if (outcome.kind === "after" && Number.isNaN(outcome.ms)) throw new Error(`the requeue delay is not a number: ${outcome.why}`);
       return outcome;
     } catch (error) {
       thrown++;
@@ -116,7 +116,7 @@ export function createController(options: ControllerOptions): Controller {
         outcomes.after++;
         queue.forget(key); // a planned wait is no failure
         queue.add(key, { afterMs: outcome.ms });
-        logger.debug(`${name}: waits`, { key, ms: outcome.ms, why: outcome.why });
+        logger.debug(`${name}: requeued`, { key, ms: outcome.ms, why: outcome.why });
         return;
       case "retry": {
         if (stopping.signal.aborted) return; // failing is what an aborted pass does
@@ -128,7 +128,7 @@ export function createController(options: ControllerOptions): Controller {
           logger.debug(`${name}: conflict`, { key, delayMs });
         } else {
           outcomes.retry++;
-          logger.warn(`${name}: pass failed`, { key, delayMs, failures: queue.failures(key), error: outcome.error });
+          logger.warn(`${name}: reconcile failed`, { key, delayMs, failures: queue.failures(key), error: outcome.error });
         }
         return;
       }
@@ -165,7 +165,7 @@ export function createController(options: ControllerOptions): Controller {
   }
 
   async function stop(): Promise<void> {
-    stopping.abort(new Error(`controller ${name} stops`));
+    stopping.abort(new Error(`controller ${name} is stopping`));
     await queue.close();
     await Promise.all(running ?? []);
     noteIdle();
@@ -176,7 +176,7 @@ export function createController(options: ControllerOptions): Controller {
     enqueue: (key, add) => queue.add(key, add),
     failures: (key) => queue.failures(key),
     start(signal) {
-      if (running !== undefined) throw new Error(`controller ${name} was started before`);
+      if (running !== undefined) throw new Error(`controller ${name} has already been started`);
       running = [];
       if (signal?.aborted) void stop();
       else {

@@ -67,7 +67,7 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
   function enqueue(item: Series): void {
     if (item.queued) return;
     if (queue.length >= MAX_QUEUE) {
-      logger.warn("too many events wait; one was dropped", { reason: item.event.reason });
+      logger.warn("the event queue is full; dropped an event", { reason: item.event.reason });
       return;
     }
     item.queued = true;
@@ -183,7 +183,7 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
         return;
       }
       if (!takeToken(object, now)) {
-        logger.debug("an event was dropped: too many about this object", { about: object, reason });
+        logger.debug("dropped an event: too many events for this object", { about: object, reason });
         return;
       }
       const event = newEvent(about, type, reason.slice(0, MAX_REASON), note, now);

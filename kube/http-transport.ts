@@ -110,7 +110,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
       .catch((error: unknown) => {
         // Files are replaced while we read them: the old credentials are mostly still good.
         if (current === undefined) throw new TransportError("cannot read the credentials", { cause: error });
-        logger.warn("cannot read the credentials; the last ones stay in use", { error });
+        logger.warn("could not read the credentials; keeping the previous credentials", { error });
         return current.value;
       })
       .finally(() => {
@@ -309,7 +309,7 @@ function parseAnswer(request: ApiRequest, response: WholeAnswer): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw new TransportError(`${request.method} ${request.path}: the answer is no JSON: ${text.slice(0, 80)}`, {
+    throw new TransportError(`${request.method} ${request.path}: the response is not JSON: ${text.slice(0, 80)}`, {
       cause,
     });
   }

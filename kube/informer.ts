@@ -46,7 +46,7 @@ export function createInformer<T extends KubeObject, I extends string = never>(
 
   return {
     start(signal) {
-      if (run !== undefined) throw new Error(`the informer of ${resource.plural} was started before`);
+      if (run !== undefined) throw new Error(`the informer for ${resource.plural} has already been started`);
       run = reflector.run(signal).finally(() => cache.close());
     },
     async stopped() {

@@ -23,7 +23,7 @@ export async function* jsonLines<T>(chunks: AsyncIterable<Buffer>, maxLineBytes:
       size = 0;
     }
   }
-  if (size > 0) throw new TransportError("the stream broke off within a line");
+  if (size > 0) throw new TransportError("the stream ended in the middle of a line");
 }
 
 function parse<T>(parts: Buffer[]): T {
@@ -31,6 +31,6 @@ function parse<T>(parts: Buffer[]): T {
   try {
     return JSON.parse(line) as T;
   } catch (cause) {
-    throw new TransportError(`a line of the stream is no JSON: ${line.slice(0, 80)}`, { cause });
+    throw new TransportError(`a line of the stream is not JSON: ${line.slice(0, 80)}`, { cause });
   }
 }

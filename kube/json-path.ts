@@ -4,7 +4,7 @@ type Values = readonly unknown[];
 type Step = (values: Values) => unknown[];
 
 const plainError = (path: string, rest: string) =>
-  new Error(`JSONPath ${JSON.stringify(path)} cannot be read from ${JSON.stringify(rest)} on`);
+  new Error(`cannot parse JSONPath ${JSON.stringify(path)} at ${JSON.stringify(rest)}`);
 
 /**
  * Finds all values at a path: `.a.b`, `['a']`, `[0]`, `[-1]`, `[1:3]`, `[*]`, `[?(@.type=="Ready")]`.

@@ -54,7 +54,7 @@ function copy(value: unknown, budget: Budget | undefined, depth: number): unknow
     case "object":
       break;
     case "bigint":
-      throw new TypeError("a bigint is no JSON value");
+      throw new TypeError("a bigint is not a JSON value");
     default:
       return depth === 0 ? undefined : null;
   }

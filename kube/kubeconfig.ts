@@ -73,7 +73,7 @@ function readYaml(file: string, given: Buffer | undefined): unknown {
       throw new Error(`the kubeconfig ${file} cannot be read: ${why}`, { cause });
     }
     // Below its first line the library draws the place in the file.
-    throw new NoYamlError(`the kubeconfig ${file} is no YAML: ${why.split("\n", 1)[0]?.replace(/:$/, "")}`, { cause });
+    throw new NoYamlError(`the kubeconfig ${file} is not valid YAML: ${why.split("\n", 1)[0]?.replace(/:$/, "")}`, { cause });
   }
 }
 
@@ -86,18 +86,18 @@ function clusterAccess(
   const context = name === undefined ? undefined : config.contexts.get(name)?.fields;
   if (context === undefined && name !== undefined) {
     const names = [...config.contexts.keys()].join(", ") || "none";
-    throw new Error(`the kubeconfig has no context ${name}; it has ${names}`);
+    throw new Error(`the kubeconfig has no context ${name}; available contexts: ${names}`);
   }
   const cluster = config.clusters.get(text(context?.cluster) ?? "");
   const server = text(cluster?.fields.server);
   if (cluster === undefined || server === undefined) {
     throw new Error(
-      `the context ${name ?? "(none)"} of the kubeconfig names no cluster; ` +
+      `the kubeconfig context ${name ?? "(none)"} does not specify a cluster; ` +
         "set one with kubectl config use-context, or pass --context",
     );
   }
   if (!URL.canParse(server) || !/^https?:/.test(server)) {
-    throw new Error(`the server of the kubeconfig ${cluster.file} is no URL with http or https: ${server}`);
+    throw new Error(`the server in the kubeconfig ${cluster.file} is not an http or https URL: ${server}`);
   }
   const userName = text(context?.user);
   const user = userName === undefined ? undefined : config.users.get(userName);

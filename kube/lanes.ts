@@ -36,5 +36,5 @@ export async function runLanes<Effect>(
     if (errors.length > 0) throw first;
     return;
   }
-  throw new AggregateError(errors, `${errors.length} effects failed, the first one: ${String(first)}`);
+  throw new AggregateError(errors, `${errors.length} effects failed, starting with: ${String(first)}`);
 }

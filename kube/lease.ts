@@ -141,7 +141,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
     try {
       return await tryOnce(signal, holding);
     } catch (error) {
-      if (!signal.aborted) logger.warn("cannot take or renew the lease", { lease: title, error });
+      if (!signal.aborted) logger.warn("could not acquire or renew the lease", { lease: title, error });
       return undefined;
     }
   }
@@ -168,7 +168,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
       const spec = { ...lease.spec, holderIdentity: "", renewTime: timestamp(clock.now()), leaseDurationSeconds: 1 };
       await api.update({ ...lease, spec });
     } catch (error) {
-      logger.info("could not give the lease back; it expires by itself", { lease: title, error });
+      logger.info("could not release the lease; it will expire automatically", { lease: title, error });
     }
   }
 
@@ -208,7 +208,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
         for (await pause(over.signal); !over.signal.aborted; await pause(over.signal)) {
           const sentAt = await attempt(over.signal, true);
           if (over.signal.aborted) return;
-          if (sentAt === "lost") lose("another process took it, or somebody deleted it");
+          if (sentAt === "lost") lose("another process acquired it, or it was deleted");
           else if (sentAt !== undefined) {
             renewedAt = sentAt;
             armDeadline();
@@ -241,7 +241,7 @@ function checkTimes(leaseDurationMs: number, renewDeadlineMs: number, retryPerio
   if (leaseDurationMs <= renewDeadlineMs) {
     throw new Error(
       `leaseDuration (${leaseDurationMs} ms) must be longer than renewDeadline (${renewDeadlineMs} ms): ` +
-        "otherwise another process may take over while this one still acts",
+        "otherwise another process may take over while this one is still the leader",
     );
   }
   if (renewDeadlineMs <= JITTER * retryPeriodMs) {

@@ -18,7 +18,7 @@ export function limitTransport(transport: Transport, limits: Limits): Transport 
     if (limits.signal?.aborted || limits.permitted?.() === false) {
       const reason = limits.signal?.reason;
       return Promise.reject(
-        new TransportError(`${request.method} ${request.path}: not sent, the right to do so has ended`, {
+        new TransportError(`${request.method} ${request.path}: not sent, because this process may no longer make changes`, {
           ...(reason === undefined ? {} : { cause: reason }),
         }),
       );

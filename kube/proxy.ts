@@ -21,7 +21,7 @@ export function throughProxy(proxy: URL, tls: buildConnector.BuildOptions): buil
       },
       (cause: Error) => {
         callback(
-          new Error(`the proxy ${proxy.host} does not lead to ${options.hostname}: ${cause.message}`, { cause }),
+          new Error(`could not connect to ${options.hostname} through the proxy ${proxy.host}: ${cause.message}`, { cause }),
           null,
         );
       },
@@ -65,11 +65,11 @@ function byConnect(proxy: URL, host: string, port: number): Promise<Socket> {
     request.once("connect", (response, socket) => {
       if (response.statusCode === 200) return done(socket as Socket);
       socket.destroy();
-      fail(new Error(`it answers ${response.statusCode} ${response.statusMessage ?? ""}`.trim()));
+      fail(new Error(`the proxy returned ${response.statusCode} ${response.statusMessage ?? ""}`.trim()));
     });
     request.once("response", (response) => {
       response.destroy();
-      fail(new Error(`it answers ${response.statusCode}, and knows no CONNECT`));
+      fail(new Error(`the proxy returned ${response.statusCode} and does not support CONNECT`));
     });
     request.once("error", fail);
     request.end();

@@ -84,7 +84,7 @@ export class Reflector<T extends KubeObject> {
 
   /** Runs until the signal is aborted; then nothing is open any more and the store is not touched again. */
   async run(signal: AbortSignal): Promise<void> {
-    if (this.#running) throw new Error(`the reflector of ${this.#what} runs already`);
+    if (this.#running) throw new Error(`the reflector for ${this.#what} is already running`);
     this.#running = true;
     try {
       while (!signal.aborted) {
@@ -209,7 +209,7 @@ export class Reflector<T extends KubeObject> {
       if (signal.aborted) return;
       if (silent) throw new TransportError(`the watch of ${this.#what} was silent for ${idleMs} ms`);
       if (this.#version === from && clock.monotonic() - begun < HEALTHY_MS) {
-        throw new TransportError(`the watch of ${this.#what} ended at once`);
+        throw new TransportError(`the watch of ${this.#what} ended immediately`);
       }
     } catch (error) {
       if (error instanceof StatusError && versionIsLost(error)) throw new VersionLost(error.message, { cause: error });

@@ -1,16 +1,19 @@
 import type { KubeList, KubeObject, New, Unnamed, WatchEvent } from "#api/meta.ts";
 import type { PatchType, Transport } from "#kube/transport.ts";
 
-/** What must be known of a kind to build its URLs. */
+/** Describes a Kubernetes resource type, with the information needed to build its URLs. */
 export interface ResourceType<T extends KubeObject> {
-  /** `""` for the core group. */
+  /** The API group, or `""` for the core group. */
   readonly group: string;
+  /** The API version, such as `v1alpha1`. */
   readonly version: string;
+  /** The kind, such as `Run`. */
   readonly kind: string;
-  /** Lower-case plural as in URLs, e.g. `runs`. */
+  /** The lowercase plural name that appears in URLs, such as `runs`. */
   readonly plural: string;
+  /** Whether objects of this type belong to a namespace. */
   readonly namespaced: boolean;
-  /** Carries the object type; never set. */
+  /** Carries the object type for TypeScript. It is never set at run time. */
   readonly type?: T;
 }
 
@@ -22,7 +25,7 @@ export interface ListOptions {
   readonly continue?: string | undefined;
   readonly resourceVersion?: string | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Told the size of the answer in bytes; transports without a wire do not call it. */
+  /** Called with the size of the response in bytes. In-process transports do not call it. */
   readonly onBytes?: ((bytes: number) => void) | undefined;
 }
 
@@ -42,27 +45,38 @@ export interface Preconditions {
 }
 
 export interface CreateOptions {
-  /** What unknown fields do; the server's default is to warn. */
+  /** How the server treats unknown fields. The default is to warn. */
   readonly fieldValidation?: "Strict" | "Warn" | "Ignore" | undefined;
-  /** Answers as if it were created, and stores nothing. */
+  /** Validates the request without storing the object. */
   readonly dryRun?: "All" | undefined;
 }
 
 /**
- * Typed verbs for one kind. Every write that decides something carries the resourceVersion it was decided on:
- * `update*` takes it from `object.metadata`, `patch*` from the body's `metadata`.
+ * A typed client for one resource type.
+ *
+ * To avoid overwriting a concurrent change, include the `resourceVersion` that you read. `update` takes it from
+ * `object.metadata`, and `patch` takes it from the `metadata` of the patch.
  */
 export interface ResourceClient<T extends KubeObject> {
+  /** The resource type of this client. */
   readonly resource: ResourceType<T>;
+  /** Returns an object. */
   get(ref: ObjectRef, signal?: AbortSignal): Promise<T>;
+  /** Lists objects. */
   list(options?: ListOptions): Promise<KubeList<T>>;
+  /** Opens a watch, and returns its events. */
   watch(options?: WatchOptions): Promise<AsyncIterable<WatchEvent<T>>>;
+  /** Creates an object, and returns it as stored. */
   create(object: T | New<T> | Unnamed<T>, options?: CreateOptions): Promise<T>;
-  /** PUT of the object; `subresource` e.g. `status`. */
+  /** Replaces an object, or one of its subresources, such as `status`. */
   update(object: T | New<T>, subresource?: string): Promise<T>;
-  /** Merge patch unless `type` says otherwise. */
+  /** Patches an object. The default `type` is a JSON merge patch. */
   patch(ref: ObjectRef, patch: unknown, options?: { subresource?: string; type?: PatchType }): Promise<T>;
-  /** Returns when the API server accepted the deletion; a missing object throws 404. */
+  /**
+   * Deletes an object, and resolves when the API server has accepted the deletion.
+   *
+   * @throws StatusError with code 404 if the object does not exist
+   */
   delete(
     ref: ObjectRef,
     options?: {

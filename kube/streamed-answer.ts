@@ -24,7 +24,7 @@ export function streamedAnswer(
   const source = {
     pause: () => call?.pause(),
     resume: () => call?.resume(),
-    close: () => call?.abort(new Error("the answer is not read any more")),
+    close: () => call?.abort(new Error("the caller stopped reading the response")),
   };
   const body = new Pieces(source, options);
   const abortable = abortableCall(signal, reject);

@@ -19,16 +19,16 @@ export interface ApiRequest {
   readonly signal?: AbortSignal;
   /** Deadline of the whole call in milliseconds; default 30,000; not applied to streams once they are open. */
   readonly timeoutMs?: number;
-  /** Of a stream: how long what comes in bulk may wait for more, in milliseconds. Little is never held back; default: nothing is. */
+  /** For a stream: how long to buffer high-volume data, in milliseconds. Small amounts are never delayed. Default: no buffering. */
   readonly gatherMs?: number;
-  /** Told the size of the answer's body in bytes; transports without a wire do not call it. */
+  /** Called with the size of the response body in bytes. In-process transports do not call it. */
   readonly onBytes?: (bytes: number) => void;
 }
 
 /**
- * One connection to an API server: the real one over HTTP (`http-transport.ts`) or the embedded one in the same
- * process (`memory.ts`). Both answer failures with {@link StatusError} and lost connections with
- * {@link TransportError}.
+ * A connection to an API server, either over HTTP (`http-transport.ts`) or to the embedded server in the same process
+ * (`in-process-transport.ts`). Both throw {@link StatusError} for a failed request and {@link TransportError} for a lost
+ * connection.
  */
 export interface Transport {
   /** Sends one request and returns the parsed body of its 2xx answer. */
@@ -39,11 +39,9 @@ export interface Transport {
    * `return()` on the iterator, or the signal, closes the connection.
    */
   stream<T = unknown>(request: ApiRequest): Promise<AsyncIterable<T>>;
-  /**
-   * The same for an answer that is no JSON (the log of a container): its bytes as they come. Transports without a wire have none.
-   */
+  /** Streams the raw bytes of a response that is not JSON, such as a container log. Not available in process. */
   streamBytes?(request: ApiRequest): Promise<AsyncIterable<Buffer>>;
-  /** Opens a WebSocket through the API server (port-forward, sessions). Transports without a wire have none. */
+  /** Opens a WebSocket through the API server (port-forward, sessions). Not available in process. */
   openSocket?(request: SocketRequest): Promise<MessageSocket>;
   close(): Promise<void>;
 }
@@ -57,23 +55,27 @@ export interface SocketRequest extends Pick<ApiRequest, "path" | "query" | "sign
 export interface MessageSocket {
   /** The subprotocol that the server chose. */
   readonly protocol: string;
-  /** Sends one binary message. Resolves when there is room for more. */
+  /** Sends one binary message. Resolves when the socket can accept more data. */
   send(data: Uint8Array): Promise<void>;
-  /** The messages that come; to be read once. Ends when the server closes, throws {@link TransportError} when the line breaks. */
+  /**
+   * The incoming messages, readable once. Ends when the server closes, and throws {@link TransportError} if the connection
+   * breaks.
+   */
   messages(): AsyncIterable<Buffer>;
   /** @param code as of RFC 6455; default a normal end */
   close(code?: number, reason?: string): void;
 }
 
 /**
- * The API server answered with a Status.
+ * The API server or the gateway rejected a request.
  *
- * What to do: decide by `code` and `reason` (see the helpers below), never by the text.
+ * What to do: check `code` and `reason`, or use a helper such as {@link isNotFound}. Do not parse the message.
  */
 export class StatusError extends Error {
   override readonly name = "StatusError";
+  /** The Kubernetes Status object from the response. */
   readonly status: ApiStatus;
-  /** Milliseconds from a Retry-After header, if there was one. */
+  /** The value of the Retry-After header in milliseconds, if the response had one. */
   readonly retryAfterMs: number | undefined;
 
   constructor(status: ApiStatus, retryAfterMs?: number, options?: ErrorOptions) {
@@ -82,25 +84,28 @@ export class StatusError extends Error {
     this.retryAfterMs = retryAfterMs;
   }
 
+  /** The HTTP status code. */
   get code(): number {
     return this.status.code;
   }
 
+  /** A machine-readable reason, such as `NotFound`. */
   get reason(): string {
     return this.status.reason ?? "Unknown";
   }
 }
 
 /**
- * No answer: refused, reset, timed out, or a body that is no JSON. The request may or may not have taken effect.
+ * No valid response was received: the connection was refused, reset or timed out, or the body was not JSON. The request may or
+ * may not have taken effect.
  *
- * What to do: read the object again before you decide.
+ * What to do: read the object again before you retry.
  */
 export class TransportError extends Error {
   override readonly name = "TransportError";
 }
 
-/** The other side closed a WebSocket, and not because all was said. */
+/** The peer closed a WebSocket abnormally. */
 export class SocketClosedError extends TransportError {
   /** As of RFC 6455; 4000 and more are the application's. */
   readonly code: number;
@@ -116,14 +121,17 @@ export class SocketClosedError extends TransportError {
 const hasCode = (error: unknown, code: number): error is StatusError =>
   error instanceof StatusError && error.code === code;
 
+/** Whether an error is a StatusError with code 404. */
 export const isNotFound = (error: unknown): error is StatusError => hasCode(error, 404);
-/** The object changed since it was read, or a precondition (uid, resourceVersion) does not hold. */
+/** Whether an error reports that the object changed after it was read, or that a `uid` or `resourceVersion` precondition failed. */
 export const isConflict = (error: unknown): error is StatusError =>
   hasCode(error, 409) && (error as StatusError).reason === "Conflict";
+/** Whether an error reports that an object with the same name already exists. */
 export const isAlreadyExists = (error: unknown): error is StatusError =>
   hasCode(error, 409) && (error as StatusError).reason === "AlreadyExists";
+/** Whether an error is a StatusError with code 403. */
 export const isForbidden = (error: unknown): error is StatusError => hasCode(error, 403);
-/** A ResourceQuota has no room at the moment. Kubernetes tells this refusal from others by its text alone. */
+/** Whether a ResourceQuota is exhausted. Only the message distinguishes this error from other 403 errors. */
 export const isOverQuota = (error: unknown): boolean => isForbidden(error) && error.message.includes("exceeded quota");
 /** The watch cannot be resumed from this version: list again. */
 export const isGone = (error: unknown): error is StatusError => hasCode(error, 410);

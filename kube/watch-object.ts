@@ -8,27 +8,27 @@ import { isGone, StatusError, TransportError } from "#kube/transport.ts";
 const firstPauseMs = 100;
 const longestPauseMs = 5000;
 
-/** A watch that lasted this long was healthy: the pauses begin anew. In milliseconds. */
+/** A watch that lasts this many milliseconds counts as healthy, and resets the backoff. */
 const healthyMs = 1000;
 
-/** The object is not there any more. */
+/** The object was deleted, or replaced by another object with the same name, while you were waiting for it. */
 export class DeletedError extends Error {
   override readonly name = "DeletedError";
 }
 
 export interface WatchObjectOptions<T> {
-  /** Called with the object as it is, and after each change. */
+  /** Called with the current object, and again after each change. */
   readonly onChange?: (object: T) => void;
-  /** Until when: the state that is waited for. */
+  /** The condition to wait for. */
   readonly until: (object: T) => boolean;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Follows one object until it is as it should be, over broken connections and servers that restart.
+ * Watches one object until a condition holds. The watch resumes after broken connections and server restarts.
  *
- * @returns the object, or undefined when the signal was aborted before that
- * @throws DeletedError when it is deleted (or replaced by another of its name); StatusError for a refusal
+ * @returns the object, or undefined if the signal was aborted first
+ * @throws DeletedError if the object is deleted or replaced; StatusError if the request is rejected
  */
 export async function watchObject<T extends KubeObject>(
   resource: ResourceType<T>,
@@ -68,11 +68,11 @@ export async function watchObject<T extends KubeObject>(
       if (error instanceof StatusError && error.code === 404 && uid !== undefined) {
         throw new DeletedError(`${resource.kind} ${ref.name} was deleted`, { cause: error });
       }
-      // A cluster that was there a moment ago may come back; one that never answered is told of at once.
+      // A cluster that has responded before may recover. If it never responded, report the error immediately.
       if (!(isTransient(error) && uid !== undefined)) throw error;
       if (error instanceof StatusError) askedMs = error.retryAfterMs ?? 0;
     }
-    // Also after one that ended in good order: a proxy may end each at once.
+    // Back off after a clean close too, because a proxy may close every watch immediately.
     failures = opened !== undefined && clock.monotonic() - opened >= healthyMs ? 1 : failures + 1;
     await sleep(clock, Math.max(askedMs, backoff(failures, firstPauseMs, longestPauseMs, random)), signal);
   }

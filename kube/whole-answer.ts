@@ -10,7 +10,7 @@ export interface WholeAnswer extends Pick<Dispatcher.ResponseData, "statusCode" 
 /** What a server says of a failure is not longer, in bytes. */
 export const maxFailureBytes = 1024 * 1024;
 
-export const tooLarge = (maxBytes: number) => new TransportError(`the answer is larger than ${maxBytes} bytes`);
+export const tooLarge = (maxBytes: number) => new TransportError(`the response is larger than ${maxBytes} bytes`);
 
 /** @throws the reason of the signal, the error of the connection, or a TransportError for an answer that is too large */
 export function wholeAnswer(

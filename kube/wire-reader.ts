@@ -59,7 +59,7 @@ export class WireReader {
   /** A part of the buffer itself, not a copy. */
   bytes(): Buffer {
     const size = this.uint64();
-    if (size > this.#buffer.length - this.#at) this.#fail(`${size} bytes are announced, but the message ends before`);
+    if (size > this.#buffer.length - this.#at) this.#fail(`a field declares ${size} bytes, but the message is truncated`);
     this.#at += size;
     return this.#buffer.subarray(this.#at - size, this.#at);
   }
@@ -76,7 +76,7 @@ export class WireReader {
     else if (wireType === 2) this.bytes();
     else if (wireType === 5) this.#at += 4;
     else this.#fail(`unknown wire type ${wireType}`);
-    if (this.#at > this.#buffer.length) this.#fail("the message is cut off");
+    if (this.#at > this.#buffer.length) this.#fail("the message is truncated");
   }
 
   /** The two halves of a 64-bit number, each as an unsigned 32-bit number. */
@@ -85,7 +85,7 @@ export class WireReader {
     let high = 0;
     for (let shift = 0; shift < 70; shift += 7) {
       const byte = this.#buffer[this.#at++];
-      if (byte === undefined) this.#fail("the message is cut off");
+      if (byte === undefined) this.#fail("the message is truncated");
       const bits = byte & 0x7f;
       if (shift < 28) low |= bits << shift;
       else if (shift === 28) {

@@ -39,7 +39,7 @@ class ShallowParser extends Parser {
   #noteStray(offset: number): void {
     this.#firstStray ??= offset;
     if (++this.#strays > maxNesting)
-      throw new YamlNestingError(this.#firstStray, "brackets and commas belong to nothing");
+      throw new YamlNestingError(this.#firstStray, "unexpected brackets or commas");
   }
 }
 

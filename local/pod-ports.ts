@@ -16,7 +16,7 @@ export function podPort(client: Client, layout: NodeLayout) {
       throw new StatusError(failure(400, "BadRequest", `unable to forward port: Pod ${name} is ${phase}, not Running`));
     }
     if (port === podPorts.artifacts) return layout.artifactSocket(metadata.uid);
-    const message = `a local cluster forwards port ${podPorts.artifacts} only; a program of Pod ${name} that listens on ${port} does so on this machine`;
+    const message = `the local cluster forwards only port ${podPorts.artifacts}; programs in Pod ${name} run on this machine, so connect to port ${port} directly`;
     throw new StatusError(failure(400, "BadRequest", message));
   };
 }

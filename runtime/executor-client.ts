@@ -228,7 +228,7 @@ export class BootIdChangedError extends Error {
   readonly expectedBootId: string;
 
   constructor(expectedBootId: string, options?: ErrorOptions) {
-    super(`the executor is no longer the one with boot id ${expectedBootId}; it has restarted since`, options);
+    super(`the executor has restarted; its boot id is no longer ${expectedBootId}`, options);
     this.expectedBootId = expectedBootId;
   }
 }
@@ -243,7 +243,7 @@ export class AttemptOverError extends Error {
   readonly id: ExecutionId;
 
   constructor(id: ExecutionId, options?: ErrorOptions) {
-    super(`attempt ${id.attempt} of Run ${id.runUid} is over on this executor and never starts again`, options);
+    super(`attempt ${id.attempt} of Run ${id.runUid} has already ended on this executor and cannot be restarted`, options);
     this.id = id;
   }
 }

@@ -61,7 +61,7 @@ export class AccessControl {
     const key = hash("sha256", token, "base64");
     const ttl = (user: Requester | undefined) => (user === undefined ? noMs : yesMs);
     const user = await this.#users.get(key, ttl, () => this.#review(key, token));
-    if (user === undefined) throw unauthorized("the token is not valid, or not any more; get a new one");
+    if (user === undefined) throw unauthorized("the token is invalid or has expired; get a new token");
     return user;
   }
 
@@ -93,7 +93,7 @@ export class AccessControl {
     const what = name === undefined ? `runs in ${namespace}` : `Run ${namespace}/${name}`;
     const right = rights[verb];
     const resource = `runs.${right.group}${"subresource" in right ? `/${right.subresource}` : ""}`;
-    const message = `${user.username} may not ${verb} ${what}: the right is the verb ${right.verb} on ${resource}`;
+    const message = `${user.username} may not ${verb} ${what}: this requires the verb ${right.verb} on ${resource}`;
     throw new StatusError(failure(403, "Forbidden", refusal === "" ? message : `${message} (${refusal})`));
   }
 }

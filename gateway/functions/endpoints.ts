@@ -58,13 +58,13 @@ export class FunctionPlaces {
     const run = await orNothing(this.#client.of(runs).get({ namespace, name }));
     if (run?.spec.mode?.function === undefined) {
       const what =
-        run === undefined ? `there is no function ${name} in namespace ${namespace}` : `Run ${name} is no function`;
+        run === undefined ? `function "${name}" not found in namespace ${namespace}` : `Run "${name}" is not a function`;
       throw new StatusError(failure(404, "NotFound", what, { name, group, kind: runs.plural }));
     }
     const place = placeOf(run);
     if (place !== undefined) return place;
     const { phase = "Pending", message } = run.status ?? {};
-    const text = `function ${name} takes no calls: it is ${phase}${message ? ` (${message})` : ""}`;
+    const text = `function ${name} is not accepting calls: it is ${phase}${message ? ` (${message})` : ""}`;
     throw new StatusError(failure(409, "Conflict", text));
   }
 

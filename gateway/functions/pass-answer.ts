@@ -16,7 +16,7 @@ export function passAnswer(
   return {
     onRequestStart(call) {
       // A caller who leaves ends a handler that yields.
-      const leave = () => raw.writableEnded || call.abort(new Error("the caller has left"));
+      const leave = () => raw.writableEnded || call.abort(new Error("the caller disconnected"));
       if (raw.destroyed) leave();
       else raw.on("close", leave).on("drain", () => call.resume());
     },

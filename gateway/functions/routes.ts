@@ -76,7 +76,7 @@ async function pass(
   const begun = Promise.withResolvers<void>();
   agents.send(place, asked, passAnswer(reply, id, begun));
   await begun.promise.catch((error: unknown) => {
-    const message = `the Pod of function ${name} does not answer; whether the call was begun is not known`;
+    const message = `the Pod of function ${name} did not respond; the call may or may not have started`;
     // No Retry-After: it would invite HTTP libraries to repeat a call that may have started.
     throw new StatusError(failure(503, "ServiceUnavailable", message), undefined, { cause: error });
   });

@@ -128,7 +128,7 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
       const entry = entries.find((one) => one.name === artifact);
       if (entry === undefined) {
         const there = entries.length === 0 ? "none" : entries.map((one) => one.name).join(", ");
-        throw new StatusError(failure(404, "NotFound", `task ${name} has no artifact ${artifact}; it has ${there}`));
+        throw new StatusError(failure(404, "NotFound", `task ${name} has no artifact ${artifact}; available artifacts: ${there}`));
       }
       const bytes = await readArtifact({ client, clock }, entry, goneOf(reply)).catch((error: unknown) => {
         if (!(error instanceof ArtifactNotReadableError)) throw error;
@@ -207,7 +207,7 @@ function jsonOf(body: unknown): unknown {
   try {
     return JSON.parse(body instanceof Buffer ? new TextDecoder().decode(body) : "");
   } catch {
-    throw new StatusError(failure(400, "BadRequest", "the body is no JSON; send the spec of a Run"));
+    throw new StatusError(failure(400, "BadRequest", "the request body is not JSON; send the spec of a Run"));
   }
 }
 
@@ -220,6 +220,6 @@ function waitOf(text: string | undefined): number {
   if (text === undefined) return 0;
   const ms = parseDuration(text);
   if (ms !== undefined && ms <= longestWaitMs) return ms;
-  const message = `wait=${text}: write a duration of at most ${formatDuration(longestWaitMs)}, and ask again`;
+  const message = `wait=${text} is invalid; use a duration of at most ${formatDuration(longestWaitMs)}, and repeat the request to wait longer`;
   throw new StatusError(failure(400, "BadRequest", message));
 }

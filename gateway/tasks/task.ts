@@ -55,14 +55,14 @@ export function runOf(
 ): Unnamed<Run> {
   if (typeof body !== "object" || body === null || Array.isArray(body)) {
     throw badRequest(
-      'the body has to be the spec of a Run as JSON, for example {"runtime": "bash", "source": {"inline": "echo hello"}}',
+      'the request body must be the spec of a Run as JSON, for example {"runtime": "bash", "source": {"inline": "echo hello"}}',
     );
   }
   const spec = { ...(mode === "session" && { mode: { session: {} } }), ...body } as RunSpec;
   if (modeOf(spec) !== mode)
-    throw badRequest(`mode: only ${mode}s are submitted here; there are /tasks and /sessions, and krt function deploy`);
+    throw badRequest(`mode: this route accepts only ${mode}s; use /tasks for tasks, /sessions for sessions, and krt function deploy for functions`);
   if (key !== undefined && !keyForm.test(key)) {
-    throw badRequest("the header Idempotency-Key takes 1 to 255 letters, digits and . : + / = _ -");
+    throw badRequest("the Idempotency-Key header must be 1 to 255 letters, digits or any of . : + / = _ -");
   }
   const name = key === undefined ? { generateName: `${mode}-` } : { name: nameForKey(mode, key) };
   const metadata = {
@@ -77,7 +77,7 @@ export function runOf(
 export function checkRepeated(before: Run, wanted: Unnamed<Run>): void {
   const digest = (run: Unnamed<Run>) => run.metadata.annotations?.[digestAnnotation];
   if (jsonEqual(digest(before), digest(wanted))) return;
-  const message = "the Idempotency-Key was used for another task; every task needs its own";
+  const message = "the Idempotency-Key was already used for a different task; use a new key for each task";
   throw new StatusError(failure(409, "Conflict", message));
 }
 

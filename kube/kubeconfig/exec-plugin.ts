@@ -42,17 +42,17 @@ function credentialOf(status: Fields, command: string): ExecCredential {
   const cert = text(status.clientCertificateData);
   const key = text(status.clientKeyData);
   if ((cert === undefined) !== (key === undefined)) {
-    throw new Error(`the credential plug-in ${command} gave a certificate or a key, not both`);
+    throw new Error(`the credential plugin ${command} returned a certificate or a key, but both are required`);
   }
   if (token === undefined && cert === undefined) {
-    throw new Error(`the credential plug-in ${command} gave neither a token nor a certificate`);
+    throw new Error(`the credential plugin ${command} returned neither a token nor a certificate`);
   }
   return { token, cert, key };
 }
 
 async function run(user: Entry, exec: Fields, cluster: () => Promise<Fields>): Promise<Fields> {
   const command = text(exec.command);
-  if (command === undefined) throw new Error("the credential plug-in of the kubeconfig has no command");
+  if (command === undefined) throw new Error("the credential plugin in the kubeconfig has no command");
   const apiVersion = text(exec.apiVersion) ?? "client.authentication.k8s.io/v1beta1";
   const interactive = isInteractive(text(exec.interactiveMode) ?? "IfAvailable", command);
   const spec = { interactive, ...(exec.provideClusterInfo === true && { cluster: await cluster() }) };
@@ -71,14 +71,14 @@ async function run(user: Entry, exec: Fields, cluster: () => Promise<Fields>): P
   try {
     answer = JSON.parse(output);
   } catch (cause) {
-    throw new Error(`the credential plug-in ${command} printed no ExecCredential as JSON`, { cause });
+    throw new Error(`the credential plugin ${command} did not print an ExecCredential as JSON`, { cause });
   }
   if (!isObject(answer) || !isObject(answer.status)) {
-    throw new Error(`the credential plug-in ${command} printed no ExecCredential with a status`);
+    throw new Error(`the credential plugin ${command} did not print an ExecCredential with a status`);
   }
   if (answer.apiVersion !== apiVersion) {
     throw new Error(
-      `the credential plug-in ${command} answered in ${answer.apiVersion}; the kubeconfig wants ${apiVersion}`,
+      `the credential plugin ${command} returned apiVersion ${answer.apiVersion}, but the kubeconfig specifies ${apiVersion}`,
     );
   }
   return answer.status;
@@ -89,9 +89,9 @@ function isInteractive(mode: string, command: string): boolean {
   if (mode === "Never") return false;
   if (mode === "IfAvailable") return isTerminal;
   if (mode !== "Always")
-    throw new Error(`interactiveMode of the kubeconfig is Never, IfAvailable or Always, not ${mode}`);
+    throw new Error(`interactiveMode in the kubeconfig must be Never, IfAvailable or Always, not ${mode}`);
   if (!isTerminal)
-    throw new Error(`the credential plug-in ${command} asks questions, and standard input is no terminal`);
+    throw new Error(`the credential plugin ${command} is interactive, but standard input is not a terminal`);
   return true;
 }
 
@@ -125,11 +125,11 @@ function outputOf(
     child.once("error", (cause: NodeJS.ErrnoException) => {
       const why = cause.code === "ENOENT" ? "was not found" : `cannot be started: ${cause.message}`;
       const hint = installHint === undefined ? "" : `\n${installHint}`;
-      fail(new Error(`the credential plug-in ${command} ${why}${hint}`, { cause }));
+      fail(new Error(`the credential plugin ${command} ${why}${hint}`, { cause }));
     });
     child.once("close", (code, signal) => {
       if (code === 0) return done(Buffer.concat(parts).toString("utf8"));
-      fail(new Error(`the credential plug-in ${command} ended with ${signal ?? `exit code ${code}`}`));
+      fail(new Error(`the credential plugin ${command} ended with ${signal ?? `exit code ${code}`}`));
     });
   });
 }

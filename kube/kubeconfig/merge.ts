@@ -31,7 +31,7 @@ export function mergeKubeconfigs(files: readonly { readonly file: string; readon
   for (const { file, value } of files) {
     // An empty file is what `kubectl config` begins with.
     if (value === null || value === undefined) continue;
-    if (!isObject(value)) throw new Error(`the kubeconfig ${file} cannot be read: it is no mapping`);
+    if (!isObject(value)) throw new Error(`the kubeconfig ${file} cannot be read: it is not a mapping`);
     add(clusters, file, value, "clusters", "cluster");
     add(users, file, value, "users", "user");
     add(contexts, file, value, "contexts", "context");
@@ -43,13 +43,13 @@ export function mergeKubeconfigs(files: readonly { readonly file: string; readon
 function add(to: Map<string, Entry>, file: string, config: Fields, list: string, member: string): void {
   const entries = config[list] ?? [];
   const wrong = (what: string) => new Error(`the kubeconfig ${file} cannot be read: ${what}`);
-  if (!Array.isArray(entries)) throw wrong(`${list} is no list`);
+  if (!Array.isArray(entries)) throw wrong(`${list} is not a list`);
   for (const [index, entry] of entries.entries()) {
     const { name, [member]: fields } = isObject(entry) ? entry : {};
     const known = typeof name === "number" || typeof name === "boolean" ? String(name) : text(name);
     if (known === undefined) throw wrong(`${list}[${index}] has no name`);
     if (fields !== undefined && fields !== null && !isObject(fields))
-      throw wrong(`${list}[${index}].${member} is no mapping`);
+      throw wrong(`${list}[${index}].${member} is not a mapping`);
     if (!to.has(known)) to.set(known, { file, fields: isObject(fields) ? fields : {} });
   }
 }

@@ -11,7 +11,7 @@ export function proxyFor(
   proxyUrl: string | undefined,
   env: Readonly<Record<string, string | undefined>>,
 ): URL | undefined {
-  if (proxyUrl !== undefined) return parsed(proxyUrl, "proxy-url of the kubeconfig");
+  if (proxyUrl !== undefined) return parsed(proxyUrl, "proxy-url in the kubeconfig");
   const url = new URL(server);
   const name = url.protocol === "http:" ? "HTTP_PROXY" : "HTTPS_PROXY";
   const value = env[name] || env[name.toLowerCase()];
@@ -20,10 +20,10 @@ export function proxyFor(
 }
 
 function parsed(value: string, where: string): URL {
-  if (!URL.canParse(value)) throw new Error(`${where} is no URL: ${value}`);
+  if (!URL.canParse(value)) throw new Error(`${where} is not a URL: ${value}`);
   const url = new URL(value);
   if (!["http:", "https:", "socks5:", "socks5h:"].includes(url.protocol)) {
-    throw new Error(`${where} has the scheme ${url.protocol.slice(0, -1)}; it is http, https or socks5`);
+    throw new Error(`${where} has the scheme ${url.protocol.slice(0, -1)}; use http, https or socks5`);
   }
   return url;
 }

@@ -22,7 +22,7 @@ export async function keepEndpointPublished(
     const waitMs = await publishEndpoint(client, pod, endpoint).then(
       () => checkMs,
       (error: unknown) => {
-        logger.warn("could not publish the address for kept logs; trying again", { error });
+        logger.warn("could not publish the address for stored logs; retrying", { error });
         return retryMs;
       },
     );
@@ -54,6 +54,6 @@ export async function publishEndpoint(
 export async function publishedEndpoint(client: Client, { namespace, name, uid }: AgentPod): Promise<RunEndpoint> {
   const lease = await orNothing(client.of(leases).get({ namespace, name }));
   const told = lease?.spec?.holderIdentity === uid ? lease.metadata.annotations?.[annotations.endpoint] : undefined;
-  if (told === undefined) throw new Error(`the agent of Pod ${name} has not told its address yet`);
+  if (told === undefined) throw new Error(`the agent of Pod ${name} has not published its address yet`);
   return JSON.parse(told) as RunEndpoint;
 }

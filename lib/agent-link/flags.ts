@@ -11,6 +11,6 @@ export function installationFlag(
   if (namespace !== undefined && name !== undefined) return { installation: { namespace, name } };
   throw new UsageError(
     component,
-    `--installation=${text} is not NAMESPACE/NAME; write for example kruntimes/kruntimes`,
+    `--installation=${text} is invalid; use NAMESPACE/NAME, such as kruntimes/kruntimes`,
   );
 }

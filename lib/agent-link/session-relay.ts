@@ -31,7 +31,7 @@ export class SessionRelay {
   constructor(client: Client, link: AgentLink, { connections, share } = defaultLimits) {
     this.#client = client;
     this.#link = link;
-    this.#seats = new ConnectionLimiter("connections to sessions", connections, share);
+    this.#seats = new ConnectionLimiter("session connections", connections, share);
   }
 
   get connections(): number {
@@ -78,17 +78,17 @@ export class SessionRelay {
     const key = webSocketKey(headers);
     const run = await this.#client.of(runs).get({ namespace, name });
     if (run.spec.mode?.session === undefined) {
-      throw new StatusError(failure(400, "BadRequest", `Run ${name} is no session: it has no spec.mode.session`));
+      throw new StatusError(failure(400, "BadRequest", `Run "${name}" is not a session: it does not set spec.mode.session`));
     }
     const phase = run.status?.phase ?? "Pending";
     const pod = phase === "Ready" || phase === "Finalizing" ? servingAgent(run) : undefined;
     if (pod === undefined)
-      throw new StatusError(failure(409, "Conflict", `session ${name} takes no connections: it is ${phase}`));
+      throw new StatusError(failure(409, "Conflict", `session ${name} is not accepting connections: it is ${phase}`));
     try {
       return await handshake(await this.#link(pod), `/runs/${run.metadata.uid}/session`, key);
     } catch (error) {
       if (error instanceof StatusError) throw error;
-      const message = `Pod ${pod.name} of session ${name} does not answer: ${errorMessage(error)}`;
+      const message = `could not reach Pod ${pod.name} of session ${name}: ${errorMessage(error)}`;
       throw new StatusError(failure(503, "ServiceUnavailable", message), undefined, { cause: error });
     }
   }
@@ -112,7 +112,7 @@ function webSocketKey(headers: IncomingHttpHeaders): string {
     failure(
       426,
       "UpgradeRequired",
-      `a session is a WebSocket with the subprotocol ${sessionProtocol}; use krt session or an SDK`,
+      `connecting to a session requires a WebSocket with the subprotocol ${sessionProtocol}; use krt session or an SDK`,
     ),
   );
 }
@@ -131,7 +131,7 @@ function handshake(connection: Duplex, path: string, key: string): Promise<Upgra
     "sec-websocket-protocol": sessionProtocol,
   };
   const outgoing = request({ createConnection: () => connection, path, headers });
-  const timer = setTimeout(() => outgoing.destroy(new Error(`no answer within ${answerMs} ms`)), answerMs);
+  const timer = setTimeout(() => outgoing.destroy(new Error(`no response within ${answerMs} ms`)), answerMs);
   return new Promise<Upgraded>((resolve, reject) => {
     outgoing.on("error", reject);
     outgoing.on("response", (answer) => {
@@ -148,5 +148,5 @@ function handshake(connection: Duplex, path: string, key: string): Promise<Upgra
 
 function refusalOf({ statusCode }: IncomingMessage): Error {
   if (statusCode === 409) return new StatusError(failure(409, "Conflict", "the session is not open on its Pod"));
-  return new Error(`its agent says ${statusCode}`);
+  return new Error(`the agent returned HTTP ${statusCode}`);
 }

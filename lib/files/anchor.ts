@@ -91,7 +91,7 @@ export function handlePath(handle: Handle, fallback: string | Buffer): Buffer {
 
 async function nameTheLink(path: string, real: string): Promise<FilesError> {
   const found = await findLink(path, real);
-  return found ?? new FilesError("Unsafe", path, `${path} leads elsewhere: it moved while it was being opened`);
+  return found ?? new FilesError("Unsafe", path, `${path} was moved while it was being opened`);
 }
 
 /** The first link on the way, for the message. What it finds decides nothing. */

@@ -8,15 +8,15 @@ import { FilesError } from "#files/port.ts";
  */
 export function segmentsBelow(root: string, path: string): readonly string[] {
   if (path === root) return [];
-  if (!path.startsWith(`${root}/`)) throw new FilesError("Unsafe", path, `${path} is not below ${root}`);
-  if (path.includes("\0")) throw new FilesError("Unsafe", path, "a path has a NUL character");
+  if (!path.startsWith(`${root}/`)) throw new FilesError("Unsafe", path, `${path} is not inside ${root}`);
+  if (path.includes("\0")) throw new FilesError("Unsafe", path, "the path contains a NUL character");
   if (Buffer.byteLength(path) > maxPathBytes) {
-    throw new FilesError("TooLong", path, `a path is longer than ${maxPathBytes} bytes`);
+    throw new FilesError("TooLong", path, `the path is longer than ${maxPathBytes} bytes`);
   }
   const segments = path.slice(root.length + 1).split("/");
   for (const segment of segments) {
     if (segment === "" || segment === "." || segment === "..") {
-      throw new FilesError("Unsafe", path, `${path} has the segment "${segment}"`);
+      throw new FilesError("Unsafe", path, `${path} must not contain the segment "${segment}"`);
     }
     if (Buffer.byteLength(segment) > maxNameBytes) {
       throw new FilesError("TooLong", path, `a name in ${path} is longer than ${maxNameBytes} bytes`);

@@ -46,13 +46,13 @@ function describe(code: FilesErrorCode, errno: string | undefined, error: unknow
     case "Missing":
       return "no such file or directory";
     case "Exists":
-      return "exists already";
+      return "already exists";
     case "NotEmpty":
       return "the directory is not empty";
     case "WrongKind":
       return "not of the expected kind (file or directory)";
     case "Unsafe":
-      return "a link, device, pipe or socket, or it leads elsewhere";
+      return "is a link, device, pipe or socket, or resolves to a different location";
     case "TooLong":
       return "the name is too long";
     case "NoSpace":

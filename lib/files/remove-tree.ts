@@ -126,7 +126,7 @@ async function withinMount<T>(handle: Handle, { disk, mount }: Tree, use: (handl
   try {
     if ((await mountOf(handle)) !== mount) {
       const path = await disk.readlink(handlePath(handle, "")).catch(() => "a directory");
-      throw new FilesError("Failed", path, `something is mounted at ${path}; unmount it, what it has is not removed`);
+      throw new FilesError("Failed", path, `cannot remove ${path} because it is a mount point; unmount it first`);
     }
     return await use(handle);
   } catch (error) {

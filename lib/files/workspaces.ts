@@ -53,10 +53,10 @@ export async function prepareWorkspace(
   }
 
   if (await owner.used(found !== undefined)) {
-    if (found?.kind !== "Directory") throw new WorkspaceLostError(lost(layout, "is gone"));
+    if (found?.kind !== "no longer exists") throw new WorkspaceLostError(lost(layout, "is gone"));
     // A link or file where our directory belongs.
     if (isFilesError(marker)) throw marker;
-    if (marker !== undefined) throw new WorkspaceLostError(lost(layout, "belongs to another workspace of that name"));
+    if (marker !== undefined) throw new WorkspaceLostError(lost(layout, "belongs to another workspace with the same name"));
     // A Run removed our files along with its own (`git clean -dfx` does that); the rest is still its data.
     await writeMarker(files, layout, owner.uid);
     return "Reused";
@@ -110,5 +110,5 @@ async function writeMarker(files: Files, layout: WorkspaceLayout, uid: string): 
 }
 
 function lost(layout: WorkspaceLayout, what: string): string {
-  return `the directory ${layout.directory} ${what}; its files cannot be had back, so create a new workspace`;
+  return `the directory ${layout.directory} ${what}; its files cannot be recovered, so create a new workspace`;
 }

@@ -19,12 +19,12 @@ export function apiAccess(
   if (local) {
     const file = env.KRUNTIMES_TOKEN_FILE;
     if (!file)
-      throw new Error("KRUNTIMES_API_SERVER is set, KRUNTIMES_TOKEN_FILE is not: set both, or neither in a Pod");
+      throw new Error("KRUNTIMES_API_SERVER is set, but KRUNTIMES_TOKEN_FILE is not; set both, or set neither when running in a Pod");
     return { server: local, credentials: async () => ({ headers: await bearer(file) }) };
   }
   if (!host || !port) {
     throw new Error(
-      "there is no API server in the environment: this is a component of a cluster and runs in a Pod " +
+      "no API server is configured: this component must run in a Pod " +
         "(KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are missing)",
     );
   }

@@ -18,8 +18,8 @@ export function expiryWarning({ of, without }: CertificateUse, expiry: number, n
   if (expiry - now >= warnBeforeMs) return undefined;
   const state = expiry <= now ? "expired" : "expires";
   return (
-    `the certificate of ${of} ${state} at ${timestamp(expiry)}; without a valid one ${without}. ` +
-    "Replace the Secret: with a chart-managed one delete it and run `helm upgrade`."
+    `the certificate of ${of} ${state} at ${timestamp(expiry)}; without a valid certificate, ${without}. ` +
+    "Replace the Secret. If the Helm chart manages the Secret, delete it and run `helm upgrade`."
   );
 }
 

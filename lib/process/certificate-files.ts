@@ -23,7 +23,7 @@ export async function readKeyPair(files: CertificateFiles): Promise<KeyPair> {
     files.clientCa === undefined ? undefined : readFile(files.clientCa, "utf8"),
   ]);
   if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) {
-    throw new Error(`${files.key} is not the key of the certificate in ${files.cert}`);
+    throw new Error(`the key in ${files.key} does not match the certificate in ${files.cert}`);
   }
   if (clientCa === undefined) return { cert, key };
   new X509Certificate(clientCa); // throws
@@ -69,7 +69,7 @@ export async function followKeyPair(
       current = pair;
       logger.info("the certificate was replaced", { expires: timestamp(expiryOf(pair)) });
     } catch (error) {
-      logger.warn("cannot use the certificate in the files; the last one stays", { ...files, error });
+      logger.warn("could not load the certificate files; keeping the previous certificate", { ...files, error });
     }
   }
 }

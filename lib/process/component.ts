@@ -67,9 +67,9 @@ export async function runComponent(options: ComponentOptions): Promise<boolean> 
     port: flags.port,
     logger,
     routes: probeRoutes({
-      notReady: () => (state === "starting" ? "the caches are not filled yet" : undefined),
+      notReady: () => (state === "starting" ? "the caches have not synced yet" : undefined),
       metrics: () => [
-        single("kruntimes_leader", "gauge", "1 when this replica does the work.", leading()),
+        single("kruntimes_leader", "gauge", "1 if this replica is the leader, and 0 otherwise.", leading()),
         ...workMetrics(),
       ],
     }),

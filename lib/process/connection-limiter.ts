@@ -28,9 +28,9 @@ export class ConnectionLimiter {
    */
   take(user: string | undefined): Cancel {
     if (this.#taken >= this.#limit)
-      throw tooMany(`${this.#limit} ${this.#what} are open already; try again in a moment`);
+      throw tooMany(`the limit of ${this.#limit} ${this.#what} has been reached; try again in a moment`);
     if (user !== undefined && this.#of(user) >= this.#share)
-      throw tooMany(`you have ${this.#share} ${this.#what} open already, as many as one user may; close some`);
+      throw tooMany(`you have reached the per-user limit of ${this.#share} ${this.#what}; close some and try again`);
     this.#change(user, 1);
     let held = true;
     return () => {

@@ -38,7 +38,7 @@ export function parseStrings<const N extends string>(
     return parseArgs({ args: [...args], options }).values as Partial<Record<N, string>>;
   } catch (error) {
     const message = errorMessage(error);
-    throw new UsageError(component, `${message}; flags are ${names.map((name) => `--${name}`).join(", ")}`);
+    throw new UsageError(component, `${message}; valid flags: ${names.map((name) => `--${name}`).join(", ")}`);
   }
 }
 
@@ -92,14 +92,14 @@ export function servingFlags(
 }
 
 export function neededFlag(component: string, name: string, value: string | undefined): string {
-  if (value === undefined || value === "") throw new UsageError(component, `--${name} is missing`);
+  if (value === undefined || value === "") throw new UsageError(component, `--${name} is required`);
   return value;
 }
 
 export function portFlag(component: string, name: string, value: string): number {
   const port = Number(value);
   if (!/^[0-9]+$/.test(value) || port > 65_535) {
-    throw new UsageError(component, `--${name}=${value} is no port; write a number from 0 (any) to 65535`);
+    throw new UsageError(component, `--${name}=${value} is not a valid port; use a number from 0 (any free port) to 65535`);
   }
   return port;
 }
@@ -112,7 +112,7 @@ export function choiceFlag<const C extends string>(
 ): C {
   const choice = choices.find((one) => one === value);
   if (choice !== undefined) return choice;
-  throw new UsageError(component, `--${name}=${value} is unknown; one of ${choices.join(", ")}`);
+  throw new UsageError(component, `--${name}=${value} is invalid; use one of ${choices.join(", ")}`);
 }
 
 const booleanFlag = (component: string, name: string, value: string): boolean =>

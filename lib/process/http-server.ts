@@ -88,8 +88,8 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
       (error: unknown) => {
         if (error instanceof RefusedBody) return send(response, error.answer, true);
         if (response.destroyed) return;
-        logger.error("a request could not be answered", { path: clip(request.url ?? "", 200), error });
-        send(response, { status: 500, body: "internal error; the log of the component has it\n" }, closing);
+        logger.error("could not handle a request", { path: clip(request.url ?? "", 200), error });
+        send(response, { status: 500, body: "internal error; see the component's log for details\n" }, closing);
       },
     );
   };
@@ -98,7 +98,7 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
     tls === undefined ? undefined : createTlsServer({ ...settings, ...contextOf(tls), ...demandOf(tls) }, listener);
   secure?.on("tlsClientError", (error) => {
     if (tls?.clientCa !== undefined)
-      logger.info("a caller was turned away in the TLS handshake", { error: error.message });
+      logger.info("rejected a client during the TLS handshake", { error: error.message });
   });
   const server: Server | TlsServer = secure ?? createServer(settings, listener);
   const protect = evictUnprotected(server);
@@ -108,7 +108,7 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
     const route = routes[`${request.method} ${path}`];
     if (route === undefined) {
       request.resume();
-      return { status: 404, body: `not found; there are ${Object.keys(routes).join(", ")}\n` };
+      return { status: 404, body: `not found; available routes: ${Object.keys(routes).join(", ")}\n` };
     }
     const gone = new AbortController();
     response.on("close", () => gone.abort("closed")); // without a reason it would build an exception each time
@@ -140,7 +140,7 @@ const tooLarge = (maxBytes: number) =>
   new RefusedBody({ status: 413, body: `the request is larger than ${maxBytes} bytes\n` });
 
 const noRoom = () =>
-  new RefusedBody({ status: 503, body: "too many large requests at a time; try again in a moment\n", retryAfter: 1 });
+  new RefusedBody({ status: 503, body: "too many large requests are in progress; try again in a moment\n", retryAfter: 1 });
 
 async function readBody(request: IncomingMessage, maxBytes: number, share: BodyShare): Promise<string> {
   if (Number(request.headers["content-length"] ?? 0) > maxBytes) throw tooLarge(maxBytes);

@@ -29,7 +29,7 @@ export function limitConnections(server: Server | TlsServer, connections: number
     server.closeIdleConnections();
     if (told) return;
     told = true;
-    logger.warn("a connection was closed at once: there are too many", { connections });
+    logger.warn("rejected a connection: too many open connections", { connections });
     setTimeout(() => {
       told = false;
     }, toldAgainMs).unref();

@@ -15,7 +15,7 @@ export function shutdownSignal(logger: Logger): AbortSignal {
       logger.info("ending", { signal: name });
       shutdown.abort(new Error(name));
       setTimeout(() => {
-        logger.error("could not end in time", { ms: endWithinMs });
+        logger.error("shutdown timed out", { ms: endWithinMs });
         process.exit(1);
       }, endWithinMs).unref();
     });

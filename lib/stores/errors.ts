@@ -17,7 +17,7 @@ export async function blameStore<T>(call: () => Promise<T>): Promise<T> {
     return await call();
   } catch (error) {
     if (isFilesError(error, "Unsafe", "TooLong")) {
-      throw new ArtifactInvalidError(`the artifact store refuses the path: ${error.message}`, { cause: error });
+      throw new ArtifactInvalidError(`the artifact store rejected the path: ${error.message}`, { cause: error });
     }
     if (error instanceof FilesError) {
       throw new StoreUnavailableError(`the artifact store failed: ${error.message}`, { cause: error });
@@ -32,5 +32,5 @@ export const missingError = (path: string) =>
 /** @param where the artifact is, and `ours` what this Runtime has instead */
 export const otherStoreError = (where: string, ours: string) =>
   new ArtifactInvalidError(
-    `the artifact is ${where}, this Runtime has ${ours}; give both Runtimes the same artifactStore`,
+    `the artifact is ${where}, but this Runtime uses ${ours}; configure both Runtimes with the same artifactStore`,
   );

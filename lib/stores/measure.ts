@@ -18,7 +18,7 @@ export function measure(path: string, source: AsyncIterable<Uint8Array>, { maxBy
       sizeBytes += chunk.length;
       if (sizeBytes > maxBytes) {
         const name = path.slice(path.lastIndexOf("/") + 1);
-        throw new ArtifactInvalidError(`artifact "${name}" is larger than the ${maxBytes} bytes that are allowed`);
+        throw new ArtifactInvalidError(`artifact "${name}" exceeds the limit of ${maxBytes} bytes`);
       }
       hash.update(chunk);
       yield chunk;

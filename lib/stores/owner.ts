@@ -17,6 +17,6 @@ export function isOwner(marker: string, owner: StoreOwner): boolean {
 /** Refuses bytes of somebody else, whatever the reference says. The message does not tell whose they are. */
 export function foreignError(runUid: string): ArtifactInvalidError {
   return new ArtifactInvalidError(
-    `the artifacts of Run ${runUid} belong to another cluster or namespace; only artifacts of the own one can be read`,
+    `the artifacts of Run ${runUid} belong to another cluster or namespace, and cannot be read from this namespace`,
   );
 }

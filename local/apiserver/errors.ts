@@ -191,7 +191,7 @@ export function versionTooLarge(requested: number, current: number): StatusError
 
 /** The disk of the cluster is full: what is there can be read, and nothing can be changed. */
 export function outOfRoom(): StatusError {
-  const message = "the disk of the cluster is full: nothing can be stored until there is room again";
+  const message = "the local cluster's disk is full; free some space and try again";
   return new StatusError(failure(503, "ServiceUnavailable", message, { retryAfterSeconds: 1 }), 1000);
 }
 

@@ -188,7 +188,7 @@ function routeRequest(registry: Registry, request: ApiRequest, user: UserInfo | 
   const verb = verbOf(request.method, path, wantsWatch);
   if (verb === undefined) throw methodNotAllowed();
   if ((verb === "watch") !== stream) {
-    throw badRequest(stream ? "only GET requests can be watched" : "a watch is a stream: open it as one");
+    throw badRequest(stream ? "only GET requests can be watched" : "a watch must be opened as a stream");
   }
   const contentType = (request.contentType ?? "application/json").split(";")[0]?.trim() ?? "";
   return { verb, request: { target, query, body: request.body, contentType, user } };
@@ -270,7 +270,7 @@ async function runOnObject(context: Context, verb: Verb, request: VerbRequest): 
     case "deletecollection":
       return removeCollection(context, request);
     case "watch":
-      throw badRequest("a watch is a stream: open it as one");
+      throw badRequest("a watch must be opened as a stream");
     default:
       return verb satisfies never;
   }

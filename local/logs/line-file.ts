@@ -107,7 +107,7 @@ export class FileLog {
     const start = this.#start();
     const isRemoved = from !== undefined && isOffset(from) && Number(from) < start;
     if (from !== undefined && !isRemoved && !(await this.has(from))) {
-      throw new PositionLostError("no line of the log begins at the cursor");
+      throw new PositionLostError("the cursor does not point to the start of a log line");
     }
     let offset = Math.max(start, Number(from ?? 0));
     const end = this.#size();

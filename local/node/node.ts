@@ -163,7 +163,7 @@ export function createNode(deps: NodeDeps): LocalNode {
         deps.logs.take(deps.layout.containerLog(uid, container), lines);
         isLosing = false;
       } catch (error) {
-        if (!isLosing) logger.error("the output of a container cannot be kept", { pod, container, error });
+        if (!isLosing) logger.error("could not store a container's output", { pod, container, error });
         isLosing = true;
       }
     };
@@ -250,6 +250,6 @@ export function createNode(deps: NodeDeps): LocalNode {
   async function endOrphan({ metadata: { uid } }: Pod): Promise<Outcome> {
     await deps.processes.endPod(uid);
     orphans.delete(uid);
-    return after(0, "the containers start anew");
+    return after(0, "the containers are restarting");
   }
 }

@@ -91,7 +91,7 @@ function volumeDirectory(
   const source = Object.keys(volume).find((key) => key !== "name") ?? "none";
   return {
     reason: "UnsupportedVolume",
-    message: `volume "${volume.name}": a local cluster has emptyDir and persistentVolumeClaim, not ${source}; use one of these, or a cluster`,
+    message: `volume "${volume.name}": the local cluster does not support ${source}; use emptyDir or persistentVolumeClaim, or a Kubernetes cluster`,
   };
 }
 
@@ -105,7 +105,7 @@ function planContainer(
   if (!components.has(args[0] ?? "")) {
     return {
       reason: "UnsupportedContainer",
-      message: `container "${container.name}": a local cluster runs no images; only the runtime container is available`,
+      message: `container "${container.name}": the local cluster cannot run images; only the runtime container is available`,
     };
   }
   const mounts = (container.volumeMounts ?? [])
@@ -133,7 +133,7 @@ function planContainer(
   if (socket !== undefined) {
     return {
       reason: "UnsupportedVolume",
-      message: `the state directory has too long a path for a socket (${socket}); choose a shorter one`,
+      message: `the path of the state directory is too long for a socket (${socket}); choose a shorter path`,
     };
   }
   const env: Record<string, string> = {};
@@ -142,7 +142,7 @@ function planContainer(
     if (value === undefined) {
       return {
         reason: "UnsupportedVariable",
-        message: `container "${container.name}", variable ${variable.name}: a local cluster has value and fieldRef only`,
+        message: `container "${container.name}", variable ${variable.name}: the local cluster supports only value and fieldRef`,
       };
     }
     env[variable.name] = mapped(value);

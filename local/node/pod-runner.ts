@@ -162,7 +162,7 @@ export class PodRunner {
   /** An error that nobody waits for must not end the whole cluster. */
   #inBackground(work: Promise<void>): void {
     work.catch((error: unknown) => {
-      this.#deps.logger.error("the processes of a Pod cannot be managed", { podUid: this.podUid, error });
+      this.#deps.logger.error("could not manage a Pod's processes", { podUid: this.podUid, error });
     });
   }
 
@@ -204,7 +204,7 @@ export class PodRunner {
       await this.#deps.processes.endPod(this.podUid, new Set(others));
     } catch (error) {
       // The container is started again all the same; the end of the Pod ends them.
-      this.#deps.logger.warn("programs of an executor that ended may run on", { podUid: this.podUid, error });
+      this.#deps.logger.warn("an executor exited, but its programs may still be running", { podUid: this.podUid, error });
     }
   }
 }

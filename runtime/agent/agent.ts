@@ -191,15 +191,15 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     if (draining) return `Pod ${self.pod} is draining`;
     const isIsolated = runner.run.spec.isolation === "Pod";
     if (isIsolated !== (deps.oneRun !== undefined))
-      return `Pod ${self.pod} is ${isIsolated ? "shared" : "kept for an isolated Run"}`;
-    if (deps.oneRun?.take(`${runner.runUid}/${runner.epoch}`) === false) return `Pod ${self.pod} has had its one Run`;
+      return `Pod ${self.pod} is ${isIsolated ? "shared" : "reserved for an isolated Run"}`;
+    if (deps.oneRun?.take(`${runner.runUid}/${runner.epoch}`) === false) return `Pod ${self.pod} is single-use and has already accepted a Run`;
     const others = [...runners.values()].filter((other) => other !== runner && !other.done);
     const lacking = fits(
       self.capacity,
       others.map(({ requests }) => requests),
       runner.requests,
     );
-    if (lacking !== undefined) return `Pod ${self.pod} has no room: ${lacking}`;
+    if (lacking !== undefined) return `Pod ${self.pod} has insufficient capacity: ${lacking}`;
     return runner.workspace === undefined ? undefined : workspaces.refusal(runner.workspace);
   }
 
@@ -216,7 +216,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     } catch (error) {
       if (life.signal.aborted) return;
       const message = errorMessage(error);
-      runner.refuse(`the executor of Pod ${self.pod} does not answer: ${message}`);
+      runner.refuse(`the executor of Pod ${self.pod} is not responding: ${message}`);
     }
   }
 
@@ -269,7 +269,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       );
     } catch (error) {
       if (!life.signal.aborted)
-        logger.error("a late claim cannot be resumed", { run: keyOf({ metadata }), runUid: metadata.uid, error });
+        logger.error("could not resume a Run whose claim was confirmed late", { run: keyOf({ metadata }), runUid: metadata.uid, error });
     }
   }
 
@@ -283,7 +283,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
         if (bootId === before.bootId) return { listed, openAttempts, bootId, bootTime };
       } catch (error) {
         life.signal.throwIfAborted();
-        logger.debug("the executor does not answer yet", { error });
+        logger.debug("the executor is not responding yet", { error });
         await sleep(clock, firstHealthIntervalMs, life.signal);
         life.signal.throwIfAborted();
       }
@@ -296,7 +296,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       await killAttempt(deps, id, "cancelled", life.signal);
       await forgetAttempt(deps, id, life.signal);
     } catch (error) {
-      if (!life.signal.aborted) logger.warn("an execution without a Run cannot be ended", { ...id, error });
+      if (!life.signal.aborted) logger.warn("could not stop an execution that has no Run", { ...id, error });
     }
   }
 
@@ -313,7 +313,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       } catch (error) {
         // An executor that its watchdog kills cannot log the reason itself.
         if (ready) logger.warn("the executor stopped responding", { error });
-        else logger.debug("the executor does not answer", { error });
+        else logger.debug("the executor is not responding", { error });
       }
       const isSpent = deps.oneRun?.isTaken && runners.size === 0;
       setReady(healthy && !draining && !isSpent);
@@ -366,7 +366,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       await sleep(clock, timeoutMs, idle.signal);
     },
     stop() {
-      life.abort(new Error("the agent is stopped"));
+      life.abort(new Error("the agent has stopped"));
     },
   };
 }

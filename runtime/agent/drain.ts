@@ -68,7 +68,7 @@ export function createDrain(
   async function drain(): Promise<string> {
     const end = clock.monotonic() + drainMs;
     const wished = await wishBefore(end);
-    if (wished === undefined) return "not confirmed: the API server does not answer";
+    if (wished === undefined) return "not confirmed: the API server is not responding";
     if (wished === "kept") return `Pod ${self.pod} is not being deleted`;
     confirmed = wished;
     logger.info("draining", { why: wished });

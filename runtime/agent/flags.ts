@@ -104,12 +104,12 @@ export function parseFlags(args: readonly string[], env: Environment): AgentFlag
 function duration(name: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const ms = parseDuration(text);
-  if (ms === undefined) throw new UsageError("agent", `--${name}=${text} is no duration; write for example 5m`);
+  if (ms === undefined) throw new UsageError("agent", `--${name}=${text} is not a duration; use a value such as 5m`);
   return ms;
 }
 
 function bytes(name: string, text: string): number {
-  if (!/^\d+$/.test(text)) throw new UsageError("agent", `--${name}=${text} is no number of bytes`);
+  if (!/^\d+$/.test(text)) throw new UsageError("agent", `--${name}=${text} is not a number of bytes`);
   return Number(text);
 }
 
@@ -122,12 +122,12 @@ function capacity(text: string): Amounts {
   } catch {
     // said below
   }
-  throw new UsageError("agent", `--capacity=${text} is no JSON object of whole numbers; write for example {"runs":2}`);
+  throw new UsageError("agent", `--capacity=${text} is not a JSON object of integers; use a value such as {"runs":2}`);
 }
 
 const variable = (env: Environment, name: string) => needed(`environment variable ${name}`, env[name]);
 
 function needed(name: string, value: string | undefined): string {
-  if (value === undefined || value === "") throw new UsageError("agent", `${name} is missing`);
+  if (value === undefined || value === "") throw new UsageError("agent", `${name} is required`);
   return value;
 }

@@ -24,7 +24,7 @@ export async function listen(
       return await open(server, address);
     } catch (error) {
       if (ending.aborted) throw error;
-      logger.warn(`${what} cannot be served; trying again`, {
+      logger.warn(`could not serve ${what}; retrying`, {
         address: "socket" in address ? address.socket : address.port,
         error,
       });

@@ -16,15 +16,15 @@ export function agentRoutes(
 ): Routes {
   return {
     ...probeRoutes({
-      notReady: () => (agent.ready ? undefined : "the executor is not healthy, or the first sync is not done"),
+      notReady: () => (agent.ready ? undefined : "the executor is not healthy, or the initial sync has not finished"),
       metrics: () => [
-        single("kruntimes_agent_ready", "gauge", "1 when the Pod takes Runs.", agent.ready ? 1 : 0),
-        single("kruntimes_agent_active_runs", "gauge", "Runs at work in the Pod.", agent.activeRuns),
+        single("kruntimes_agent_ready", "gauge", "1 if the Pod accepts Runs, and 0 otherwise.", agent.ready ? 1 : 0),
+        single("kruntimes_agent_active_runs", "gauge", "Number of active Runs in the Pod.", agent.activeRuns),
         by(
           "operation",
           "kruntimes_agent_store_errors_total",
           "counter",
-          "Calls that the artifact store has failed or refused.",
+          "Number of requests to the artifact store that failed or were rejected.",
           storeErrors,
         ),
       ],

@@ -49,7 +49,7 @@ export async function collectArtifacts(
   if (first === undefined) return [];
   if (store === undefined) {
     throw new ArtifactInvalidError(
-      `Runtime ${request.runtime} has no artifactStore, so artifact "${first.name}" cannot be stored; give the Runtime one or leave KRUNTIME_ARTIFACTS_DIR empty`,
+      `Runtime ${request.runtime} has no artifactStore, so artifact "${first.name}" cannot be stored; configure an artifactStore, or leave KRUNTIME_ARTIFACTS_DIR empty`,
     );
   }
   const found: Found[] = [];
@@ -87,7 +87,7 @@ async function examine(files: Files, request: CollectRequest, entry: Entry, budg
   if (violation !== undefined) throw new ArtifactInvalidError(`artifact: ${violation.message}; ${violation.advice}`);
   if (request.reveals?.(entry.name)) {
     throw new ArtifactInvalidError(
-      "the name of an artifact holds the value of a Secret, and everybody who reads Runs would see it; rename it",
+      "an artifact name contains the value of a Secret, which anyone who can read Runs would see; rename the artifact",
     );
   }
   if (type === "Directory") {
@@ -174,5 +174,5 @@ function tooLarge(name: string, limits: ArtifactLimits): ArtifactInvalidError {
 }
 
 function allTooLarge(limits: ArtifactLimits): ArtifactInvalidError {
-  return new ArtifactInvalidError(`the artifacts are together larger than ${showBytes(limits.totalBytes)}`);
+  return new ArtifactInvalidError(`the total size of the artifacts exceeds ${showBytes(limits.totalBytes)}`);
 }

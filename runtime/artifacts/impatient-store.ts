@@ -29,7 +29,7 @@ export function impatientStore(store: ArtifactStore, { clock, signal, stallMs, h
     const givenUp = Promise.withResolvers<never>();
     const abort = () => givenUp.reject(signal.reason);
     signal.addEventListener("abort", abort, { once: true });
-    const stall = () => givenUp.reject(new StoreUnavailableError("the artifact store does not answer"));
+    const stall = () => givenUp.reject(new StoreUnavailableError("the artifact store is not responding"));
     let cancel = clock.after(stallMs(), stall);
     const progress = () => {
       cancel();

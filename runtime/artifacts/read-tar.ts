@@ -107,7 +107,7 @@ async function readHeader(reader: BlockReader, extended: Pax | undefined): Promi
     if (second.length < blockBytes || second.some((byte) => byte !== 0)) throw damaged("its end marker is incomplete");
     return undefined;
   }
-  if (!header.cksumValid) throw damaged("a header has a wrong checksum");
+  if (!header.cksumValid) throw damaged("a header has an incorrect checksum");
   return header;
 }
 
@@ -165,7 +165,7 @@ async function readPadding(reader: BlockReader): Promise<void> {
     if (chunk === undefined) return;
     total += chunk.length;
     if (chunk.some((byte) => byte !== 0)) throw damaged("there is data after its end");
-    if (total > maxPaddingBytes) throw damaged("it is padded without end");
+    if (total > maxPaddingBytes) throw damaged("it has too much trailing padding");
   }
 }
 

@@ -59,7 +59,7 @@ export async function stageInputs(
     const incoming = `${request.layout.inputs}/${index}`;
     try {
       if (store === undefined) {
-        throw new ArtifactInvalidError("the Runtime has no artifactStore; give it the one that the artifact is in");
+        throw new ArtifactInvalidError("the Runtime has no artifactStore; configure it with the store that contains the artifact");
       }
       if (taken.has(path)) throw new ArtifactInvalidError("another input has the same path; choose a different one");
       taken.add(path);
@@ -124,7 +124,7 @@ async function receive(
   try {
     if (artifact.sizeBytes !== ref.sizeBytes) {
       throw new ArtifactInvalidError(
-        `the stored artifact has ${artifact.sizeBytes} bytes, the reference says ${ref.sizeBytes}; it was replaced or damaged`,
+        `the stored artifact has ${artifact.sizeBytes} bytes, but its reference specifies ${ref.sizeBytes}; it was replaced or damaged`,
       );
     }
     const writer = await files.createFile(into, ref.executable ? executableMode : stagedFileMode);
@@ -148,7 +148,7 @@ async function receive(
     const digest = `sha256:${hash.digest("hex")}`;
     if (sizeBytes > ref.sizeBytes || digest !== ref.digest) {
       throw new ArtifactInvalidError(
-        `the bytes have digest ${digest}, the reference says ${ref.digest}; do not use them`,
+        `the downloaded data has digest ${digest}, but the reference specifies ${ref.digest}; do not use this artifact`,
       );
     }
   } finally {
@@ -177,9 +177,9 @@ async function makeParent(files: Files, destination: string, workingDirectory: s
 }
 
 function occupied({ kind }: FileInfo): ArtifactInvalidError {
-  const what = kind === "Other" ? "something that is no file" : `a ${kind === "Symlink" ? "link" : kind.toLowerCase()}`;
+  const what = kind === "Other" ? "a special file" : `a ${kind === "Symlink" ? "link" : kind.toLowerCase()}`;
   return new ArtifactInvalidError(
-    `${what} with other content is there already; choose another path or remove it in an earlier step`,
+    `${what} with different content already exists; choose another path, or remove it in an earlier step`,
   );
 }
 

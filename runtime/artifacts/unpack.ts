@@ -65,7 +65,7 @@ class Guard {
   admit({ path, type, linkPath, sizeBytes }: TarEntry): void {
     if (type !== "File" && type !== "Directory") {
       throw new ArtifactInvalidError(
-        `"${path}" is of type ${type}; archives may hold files and directories, no links and devices`,
+        `"${path}" is of type ${type}; an archive can contain only files and directories, not links or devices`,
       );
     }
     if (linkPath !== undefined) throw new ArtifactInvalidError(`"${path}" is a link to "${linkPath}"`);
@@ -73,7 +73,7 @@ class Guard {
     if (violation !== undefined)
       throw new ArtifactInvalidError(`the archive has an unsafe entry: ${violation.message}`);
     const known = createHash("sha256").update(path).digest().toString("latin1", 0, keptBytes);
-    if (this.#seen.has(known)) throw new ArtifactInvalidError(`the archive has "${path}" twice`);
+    if (this.#seen.has(known)) throw new ArtifactInvalidError(`the archive contains "${path}" twice`);
     this.#seen.add(known);
     if (this.#seen.size > this.#limits.entries) {
       throw new ArtifactInvalidError(`the archive has more than ${this.#limits.entries} entries`);
@@ -83,7 +83,7 @@ class Guard {
     }
     this.#bytes += sizeBytes;
     if (this.#bytes > this.#limits.bytes) {
-      throw new ArtifactInvalidError(`the archive unfolds to more than ${showBytes(this.#limits.bytes)}`);
+      throw new ArtifactInvalidError(`the archive unpacks to more than ${showBytes(this.#limits.bytes)}`);
     }
   }
 }

@@ -26,7 +26,7 @@ export class EntryBudget {
     this.#first ??= what;
     this.#taken += count;
     if (this.#taken <= this.#limit) return;
-    const whose = this.#first === what ? `${what} has` : `${what} and those before it have together`;
+    const whose = this.#first === what ? `${what} has` : `${what} and the preceding artifacts together have`;
     throw new ArtifactInvalidError(
       `${whose} more than ${this.#limit} files and directories; pack them into an archive`,
     );
@@ -82,7 +82,7 @@ export async function* walkTree(
         throw new ArtifactInvalidError(`${what}: ${violation.message}; ${violation.advice}`);
       }
       if (type === "File") bytes += next.value.sizeBytes;
-      if (bytes > limits.bytes) throw new ArtifactInvalidError(`${what} holds more than ${showBytes(limits.bytes)}`);
+      if (bytes > limits.bytes) throw new ArtifactInvalidError(`${what} contains more than ${showBytes(limits.bytes)}`);
       yield { path, type, info: next.value };
       if (type === "Directory") await enter(`${path}/`);
     }

@@ -10,7 +10,7 @@ import { type ExecuteRequest, InvalidExecuteRequestError } from "#runtime/execut
 export function checkRequest(request: ExecuteRequest): void {
   if (request.runUid === "" || request.runUid.length > 256) refuse("run_uid", "must be 1 to 256 characters");
   checkText("run_uid", request.runUid);
-  if (!Number.isInteger(request.attempt) || request.attempt < 1) refuse("attempt", "must be a whole number from 1");
+  if (!Number.isInteger(request.attempt) || request.attempt < 1) refuse("attempt", "must be a positive integer");
   checkPath("working_dir", request.workingDir);
   if (request.script !== undefined) checkPath("script", request.script);
   request.interpreter?.forEach((word, index) => {
@@ -45,7 +45,7 @@ function checkPath(field: string, path: string): void {
 /** The kernel ends arguments, names and paths at a zero byte, so what follows one would silently be lost. */
 function checkText(field: string, text: string): void {
   if (text.includes("\0"))
-    refuse(field, "contains a zero byte, which no argument, variable or path can hold; remove it");
+    refuse(field, "contains a NUL byte, which is not allowed in arguments, variables or paths; remove it");
 }
 
 function refuse(field: string, problem: string): never {

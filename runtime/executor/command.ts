@@ -25,15 +25,15 @@ export function parseFlags(args: readonly string[]): ExecutorOptions {
     },
   });
   const { socket: socketPath, interpreter: name, command } = values;
-  if (socketPath === undefined || socketPath === "") throw new Error("kruntimes executor: --socket=PATH is missing");
+  if (socketPath === undefined || socketPath === "") throw new Error("kruntimes executor: --socket=PATH is required");
   if (command !== undefined && name !== undefined) {
-    throw new Error("kruntimes executor: give --interpreter or --command, not both");
+    throw new Error("kruntimes executor: specify --interpreter or --command, not both");
   }
   if (command !== undefined) return { socketPath, command };
   const interpreter = interpreters.find((known) => known === name);
   if (interpreter === undefined) {
-    const given = name === undefined ? "--interpreter or --command is missing" : `unknown --interpreter=${name}`;
-    throw new Error(`kruntimes executor: ${given}; interpreters are ${interpreters.join(", ")}`);
+    const given = name === undefined ? "--interpreter or --command is required" : `unknown --interpreter=${name}`;
+    throw new Error(`kruntimes executor: ${given}; supported interpreters: ${interpreters.join(", ")}`);
   }
   return { socketPath, interpreter };
 }

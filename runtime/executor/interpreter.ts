@@ -30,7 +30,7 @@ export function findInterpreter(
   if ("command" in wanted) {
     const [program = ""] = wanted.command;
     if (findProgram(program, path) !== undefined) return { command: wanted.command };
-    return { command: wanted.command, problem: `${program} of spec.server.command is not in the image` };
+    return { command: wanted.command, problem: `${program} from spec.server.command was not found in the image` };
   }
   const candidates = interpreters[wanted.interpreter];
   const command = candidates.find(([program]) => findProgram(program, path) !== undefined);
@@ -68,7 +68,7 @@ export function argvOf(
   const { script, args } = request;
   if (script === undefined) return args;
   const head = headOf(script);
-  if (head === undefined) return { exitCode: 127, message: `the script ${script} is not a file that can be read` };
+  if (head === undefined) return { exitCode: 127, message: `the script ${script} is not a readable file` };
   if (head.startsWith("#!") && isExecutable(script)) {
     // `env` would only say that there is no such file.
     const [, program] = /^#! *\S*\/env +([^\s-]\S*)/.exec(head) ?? [];
@@ -94,21 +94,21 @@ export function startFailure(error: unknown, argv: readonly string[], paths: Sea
     case "ENOENT":
       return { exitCode: 127, message: hidden(program, paths) ?? missing(program) };
     case "EACCES":
-      return { exitCode: 126, message: `${program} is not executable, or a directory on the way to it is closed` };
+      return { exitCode: 126, message: `${program} is not executable, or one of its parent directories is not accessible` };
     case "ENOEXEC":
-      return { exitCode: 126, message: `${program} is no program for this machine, nor a script that begins with #!` };
+      return { exitCode: 126, message: `${program} is neither an executable for this platform nor a script that begins with #!` };
     case "ETXTBSY":
-      return { exitCode: 126, message: `${program} is open for writing somewhere, so it cannot be executed` };
+      return { exitCode: 126, message: `${program} cannot be executed because a process has it open for writing` };
     case "E2BIG":
       return {
         exitCode: 126,
-        message: "arguments and environment together are larger than the kernel takes (128 KiB each item)",
+        message: "the arguments and environment variables exceed the kernel's size limit (128 KiB per item, and a limit on the total)",
       };
     case "EAGAIN":
     case "ENOMEM":
       return {
         exitCode: 126,
-        message: `no process can be started now (${code}): the container is at its limit of processes or memory`,
+        message: `could not start a process (${code}): the container has reached its process or memory limit`,
       };
     default:
       return {
@@ -132,7 +132,7 @@ function missing(program: string): string {
   const head = program.startsWith("/") ? headOf(program) : undefined;
   if (head === undefined || !head.startsWith("#!")) return `${program} was not found`;
   const [line = ""] = head.slice(2).split("\n");
-  const advice = line.endsWith("\r") ? "; the line ends with a carriage return: save the file with Unix line ends" : "";
+  const advice = line.endsWith("\r") ? "; the line ends with a carriage return: save the file with Unix line endings" : "";
   return `the interpreter in the first line of ${program}, ${JSON.stringify(line.trim())}, was not found${advice}`;
 }
 

@@ -70,7 +70,7 @@ export function loadLibc(): Promise<Libc> {
 
 async function load(): Promise<Libc> {
   const isKnown = process.platform === "linux" && ["x64", "arm64"].includes(process.arch);
-  if (!isKnown) throw new Error(`${process.platform} on ${process.arch} is not provided for`);
+  if (!isKnown) throw new Error(`${process.platform} on ${process.arch} is not supported`);
   const { default: koffi } = await import("koffi");
   const library = koffi.load(null);
   const pipe2 = library.func("int pipe2(int *, int)");
@@ -112,7 +112,7 @@ async function load(): Promise<Libc> {
 
   return {
     pipe() {
-      if (pipe2(answer, O_CLOEXEC) !== 0) throw new Error(`no pipe can be opened (errno ${koffi.errno()})`);
+      if (pipe2(answer, O_CLOEXEC) !== 0) throw new Error(`could not open a pipe (errno ${koffi.errno()})`);
       const [readEnd = -1, writeEnd = -1] = answer;
       return { readEnd, writeEnd };
     },

@@ -98,7 +98,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
   };
   const executions = new Executions(bootId, world);
   const found = await executions.clearPredecessors();
-  if (found > 0) log.warn("killed processes of an earlier executor", { processes: found });
+  if (found > 0) log.warn("killed processes left by a previous executor", { processes: found });
 
   let stopping: Promise<void> | undefined;
   const health = (): ExecutorHealth => {

@@ -32,7 +32,7 @@ export async function serve(options: ServiceOptions & { readonly socketPath: str
   try {
     all.push(await open(directPath(socketPath), serveDirectly));
   } catch (error) {
-    log.warn("the agent has to use gRPC, which takes longer", { error });
+    log.warn("the direct socket is unavailable; the agent will use gRPC, which is slower", { error });
   }
   return {
     async close(ms) {
@@ -51,6 +51,6 @@ function clearPath(path: string): void {
   }
   const present = lstatSync(path, { throwIfNoEntry: false });
   if (present === undefined) return;
-  if (!present.isSocket()) throw new Error(`${path} exists and is no socket; remove it or choose another path`);
+  if (!present.isSocket()) throw new Error(`${path} exists and is not a socket; remove it or choose another path`);
   unlinkSync(path);
 }

@@ -25,10 +25,10 @@ export async function main(args: readonly string[]): Promise<void> {
 export async function inject(source: string, target: string): Promise<void> {
   for (const file of needed) {
     if ((await stat(join(source, file)).catch(() => undefined))?.isFile()) continue;
-    throw new UsageError(component, `${source} has no ${file}: inject works in the image of the platform only`);
+    throw new UsageError(component, `${source} does not contain ${file}; inject works only in the kruntimes image`);
   }
   if (!(await stat(target).catch(() => undefined))?.isDirectory()) {
-    throw new UsageError(component, `--target=${target} is no directory: mount the volume of the executor there`);
+    throw new UsageError(component, `--target=${target} is not a directory; mount the executor's volume there`);
   }
   try {
     await copyInto(source, target);
@@ -64,7 +64,7 @@ function explain(error: unknown, target: string): string {
   switch (code) {
     case "ENOSPC":
     case "EDQUOT":
-      return `the volume at ${target} is full: the executor takes about 120 MB of the node's or the volume's space`;
+      return `the volume at ${target} is full: the executor needs about 120 MB on the node or the volume`;
     case "EACCES":
     case "EPERM":
     case "EROFS":

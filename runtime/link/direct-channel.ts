@@ -50,7 +50,7 @@ export function directChannel(socketPath: string, otherwise: Channel, clock: Clo
       const fail = open.begin(method.path, codec.encode(method.request, request), signal, {
         end: (failure, body) => (failure === undefined ? resolve(body) : reject(callError(failure))),
       });
-      const late = { code: status.DEADLINE_EXCEEDED, details: `no answer within ${deadlineMs} ms` };
+      const late = { code: status.DEADLINE_EXCEEDED, details: `no response within ${deadlineMs} ms` };
       const cancel = clock.after(deadlineMs, () => fail(late));
       try {
         return codec.decode(method.response, await promise);
@@ -70,7 +70,7 @@ export function directChannel(socketPath: string, otherwise: Channel, clock: Clo
         message(body) {
           waitingBytes += body.length + overheadBytes;
           // The other end may be anybody's program. A part that waits would keep the whole of what was read with it.
-          if (waitingBytes > mostWaitingBytes) fail({ code: status.RESOURCE_EXHAUSTED, details: "too much is sent" });
+          if (waitingBytes > mostWaitingBytes) fail({ code: status.RESOURCE_EXHAUSTED, details: "too much data is waiting to be read" });
           else waiting.push(waiting.length > 0 && 2 * body.length < body.buffer.byteLength ? copyOf(body) : body);
           wake();
         },

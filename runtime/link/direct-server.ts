@@ -59,12 +59,12 @@ function attend(socket: Socket, service: Service): () => void {
         const handle = service.calls[method.name as keyof Service["calls"]] as AnyHandler;
         const response = codec.encode<Name>(method.response, await handle(codec.decode(method.request, body)));
         // The caller would take the whole connection for broken.
-        if (response.length > messageBytes) throw new RangeError(`the answer has over ${messageBytes} bytes`);
+        if (response.length > messageBytes) throw new RangeError(`the response exceeds ${messageBytes} bytes`);
         send({ call, code: status.OK }, response);
       } else if (path === Watch.path) {
         await watch(call, body);
         send({ call, code: status.OK });
-      } else send({ call, code: status.UNIMPLEMENTED, details: "there is no such method" });
+      } else send({ call, code: status.UNIMPLEMENTED, details: "unknown method" });
     } catch (error) {
       send({ call, ...service.failureOf(error) });
     } finally {

@@ -77,9 +77,9 @@ export class FrameReader {
     if (bytes.byteLength < at + lengthBytes) return at + lengthBytes;
     const head = bytes.readUInt32BE(at);
     const body = bytes.readUInt32BE(at + 4);
-    if (head > maxHeadBytes) throw new MalformedFrameError(`a head of ${head} bytes; the limit is ${maxHeadBytes}`);
+    if (head > maxHeadBytes) throw new MalformedFrameError(`the frame header has ${head} bytes; the limit is ${maxHeadBytes}`);
     if (body > this.#maxBodyBytes) {
-      throw new MalformedFrameError(`a body of ${body} bytes; the limit is ${this.#maxBodyBytes}`);
+      throw new MalformedFrameError(`the frame body has ${body} bytes; the limit is ${this.#maxBodyBytes}`);
     }
     return at + lengthBytes + head + body;
   }
@@ -92,9 +92,9 @@ function frameIn(bytes: Buffer, at: number, end: number): Frame {
   try {
     head = JSON.parse(bytes.toString("utf8", start, bodyAt));
   } catch {
-    throw new MalformedFrameError("a head that is no JSON");
+    throw new MalformedFrameError("the frame header is not JSON");
   }
-  if (!isRecord(head)) throw new MalformedFrameError("a head that is no object");
+  if (!isRecord(head)) throw new MalformedFrameError("the frame header is not an object");
   return { head, body: bytes.subarray(bodyAt, end) };
 }
 

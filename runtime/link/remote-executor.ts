@@ -145,5 +145,5 @@ export class RemoteExecutor implements ExecutorClient {
 function unavailable(error: unknown): never {
   if (error instanceof ExecutorUnavailableError) throw error;
   const details = (error as CallError).details ?? errorMessage(error);
-  throw new ExecutorUnavailableError(`the executor gave no answer: ${details}`, { cause: error });
+  throw new ExecutorUnavailableError(`the executor did not respond: ${details}`, { cause: error });
 }

@@ -80,7 +80,7 @@ export class LogLimiter {
   /** What the log still has to say about dropped records, at the end of the stream. */
   end(): string | undefined {
     if (this.#droppedRecords === 0) return undefined;
-    const notice = `${this.#droppedRecords} records (${this.#droppedBytes} bytes) were dropped: the output was faster than ${this.#limits.bytesPerSecond} bytes a second`;
+    const notice = `${this.#droppedRecords} records (${this.#droppedBytes} bytes) were dropped: the output was faster than ${this.#limits.bytesPerSecond} bytes per second`;
     this.#droppedRecords = 0;
     this.#droppedBytes = 0;
     return notice;

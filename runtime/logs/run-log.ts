@@ -171,7 +171,7 @@ export class RunLog {
   async #tellWithheld(): Promise<void> {
     if (this.#isWithheldTold) return;
     this.#isWithheldTold = true;
-    await this.system("::add-mask:: names more than can be masked: the rest of the output is not shown");
+    await this.system("the limit for ::add-mask:: values was exceeded, so the rest of the output is hidden");
   }
 
   async #send(stream: "stdout" | "stderr", pieces: readonly Piece[], time: number): Promise<void> {

@@ -69,7 +69,7 @@ export function parseOutputs(
       if (delimiter === "") return invalid(number, `the delimiter after "${shorten(key)}<<" is missing`);
       const end = findDelimiter(lines, index, delimiter);
       if (end < 0)
-        return invalid(number, `no later line is exactly "${shorten(delimiter)}", which would end the value`);
+        return invalid(number, `the closing delimiter "${shorten(delimiter)}" was not found on a line by itself`);
       value = lines.slice(index, end).join("\n");
       index = end + 1;
     } else {
@@ -79,7 +79,7 @@ export function parseOutputs(
     if (refusal !== undefined) return refusal;
     outputs.set(key, value);
     if (outputs.size > limits.keys) {
-      return tooLarge(number, `"${shorten(key)}" is one key more than the ${limits.keys} that are allowed`);
+      return tooLarge(number, `the key "${shorten(key)}" exceeds the limit of ${limits.keys} keys`);
     }
   }
   return { ok: true, outputs: Object.fromEntries(outputs) };
@@ -145,7 +145,7 @@ function invalid(line: number, what: string): Refusal {
 }
 
 function tooLarge(line: number, what: string): Refusal {
-  return { ok: false, reason: "OutputsTooLarge", message: `outputs line ${line}: ${what}; use an artifact for more` };
+  return { ok: false, reason: "OutputsTooLarge", message: `outputs line ${line}: ${what}; use an artifact for larger data` };
 }
 
 /** Short enough for a message, and without characters that garble it. */

@@ -50,9 +50,9 @@ function textOf(bytes: Uint8Array, name: string, kind: ReferenceKind, ref: { nam
     );
   const room = maxVariableBytes - name.length - 2;
   if (bytes.byteLength > room) {
-    throw refuse(`it has ${bytes.byteLength} bytes, more than ${room}`, "put it into the image or the source");
+    throw refuse(`it has ${bytes.byteLength} bytes, more than ${room}`, "put it in the image or the source");
   }
-  if (bytes.includes(0)) throw refuse("it holds a zero byte", "store it as base64 text");
+  if (bytes.includes(0)) throw refuse("it contains a NUL byte", "store it as base64 text");
   if (!isUtf8(bytes)) throw refuse("it is not UTF-8 text", "store it as base64 text");
   return Buffer.from(bytes).toString("utf8");
 }

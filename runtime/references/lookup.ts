@@ -3,7 +3,7 @@ import { listedIn } from "#api/references.ts";
 import { MissingReferenceError, type ReferenceData, type References } from "./port.ts";
 
 /** How long a change takes until a Pod sees it, in words. */
-const soon = "a change reaches the Pods after a minute or two";
+const soon = "changes take a minute or two to reach the Pods";
 
 /** Reads what a Run refers to, each object once, so that all values of one are of one moment. */
 export class Lookup {
@@ -36,9 +36,9 @@ export class Lookup {
     const then =
       this.#workspace === undefined
         ? ""
-        : `, then use a new workspace: workspace ${this.#workspace} stays on a Pod from before`;
+        : `, then use a new workspace: workspace ${this.#workspace} stays on a Pod that was created before the change`;
     throw new MissingReferenceError(
-      `${kind} ${name} is not for Runs of Runtime ${this.#runtime}; add it to spec.${listedIn[kind]} of the Runtime${then}`,
+      `${kind} ${name} is not available to Runs of Runtime ${this.#runtime}; add it to spec.${listedIn[kind]} of the Runtime${then}`,
     );
   }
 
@@ -49,7 +49,7 @@ export class Lookup {
     if (value !== undefined) return value;
     throw new MissingReferenceError(
       data.size === 0
-        ? `there is no ${kind} ${name} with a key ${key}; create it (${soon})`
+        ? `${kind} ${name} with key ${key} was not found; create it (${soon})`
         : `${kind} ${name} has no key ${key}; add it (${soon})`,
     );
   }

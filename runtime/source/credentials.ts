@@ -27,8 +27,8 @@ export function gitCredentials(repoURL: string, secret: string, data: ReferenceD
   const needs = (key: string): Uint8Array => {
     const value = data.get(key);
     if (value !== undefined && value.byteLength > 0) return value;
-    const what = parseGitUrl(repoURL).transport === "ssh" ? "a repository over ssh" : "a repository over https";
-    const state = data.size === 0 ? `there is no Secret ${secret} with a key` : `Secret ${secret} has no value for key`;
+    const what = parseGitUrl(repoURL).transport === "ssh" ? "an SSH repository" : "an HTTPS repository";
+    const state = data.size === 0 ? `Secret ${secret} is missing or has no key` : `Secret ${secret} has no value for key`;
     throw new MissingReferenceError(`${state} ${key}, which ${what} needs; ${advice[key]}`);
   };
   if (parseGitUrl(repoURL).transport === "ssh") {
@@ -42,7 +42,7 @@ export function gitCredentials(repoURL: string, secret: string, data: ReferenceD
       .replace(/\r?\n$/, "");
     if (isUtf8(value) && text !== "" && !/[\0\r\n]/.test(text)) return text;
     throw new MissingReferenceError(
-      `key ${key} of Secret ${secret} cannot be used to log in: it has to be one line of text; store it without line breaks`,
+      `key ${key} of Secret ${secret} cannot be used to log in: it must be a single line of text; store it without line breaks`,
     );
   };
   const username = data.get("username");
@@ -57,10 +57,10 @@ export function gitCredentials(repoURL: string, secret: string, data: ReferenceD
 }
 
 const advice: Readonly<Record<string, string>> = {
-  password: "store the password there",
-  token: "store a token there, or username and password (kubernetes.io/basic-auth)",
-  "ssh-privatekey": "store the private key there (kubernetes.io/ssh-auth)",
-  known_hosts: "store the output of `ssh-keyscan HOST` there, after you have checked it",
+  password: "store the password in that key",
+  token: "store a token in that key, or set username and password (kubernetes.io/basic-auth)",
+  "ssh-privatekey": "store the private key in that key (kubernetes.io/ssh-auth)",
+  known_hosts: "verify the output of `ssh-keyscan HOST`, and store it in that key",
 };
 
 /** ssh does not read a key whose last line is not ended, which is easily lost on the way into a Secret. */

@@ -41,7 +41,7 @@ export function parseGitUrl(url: string, allowFiles = false): GitUrl {
       return { transport: "ssh", host: parsed.host };
     case "file:":
       if (allowFiles) return { transport: "file", host: "" };
-      throw refuse(url, "names a file of the agent");
+      throw refuse(url, "refers to a local file");
     default:
       throw refuse(url, `uses ${parsed.protocol}//, which is not allowed`);
   }

@@ -139,7 +139,7 @@ async function handingOver(work: () => Promise<void>): Promise<void> {
     await work();
   } catch (error) {
     if (!isFilesError(error)) throw error;
-    throw new SourceFailedError(`the repository cannot be put in its place: ${error.message}`, { cause: error });
+    throw new SourceFailedError(`could not move the checkout to its destination: ${error.message}`, { cause: error });
   }
 }
 
@@ -160,13 +160,13 @@ async function must(what: string, running: Promise<GitExit>, advice = ""): Promi
     throw error;
   });
   if (ok) return;
-  const why = timedOut ? "it took too long" : printable(stderr) || "git failed without a message";
+  const why = timedOut ? "git timed out" : printable(stderr) || "git failed without a message";
   throw new SourceFailedError(`could not ${what}: ${why}${advice}`);
 }
 
 function fetchAdvice({ ref, credentials }: GitRequest, maxBytes: number): string {
   const hints = [
-    ...(ref !== undefined && /^[0-9a-f]{4,39}$/.test(ref) ? ["a commit needs its full id"] : []),
+    ...(ref !== undefined && /^[0-9a-f]{4,39}$/.test(ref) ? ["a commit must be specified by its full SHA"] : []),
     ...(credentials === undefined ? ["a private repository needs source.credentialsSecretName"] : []),
     `at most ${maxBytes} bytes can be fetched`,
   ];

@@ -1,5 +1,5 @@
 /// <reference types="node" preserve="true" />
-/** What programs that use kruntimes import: `import { connect } from "kruntimes"`. */
+/** The kruntimes TypeScript SDK: `import { connect } from "kruntimes"`. */
 
 export type { Task } from "#api/gateway-api.ts";
 export type { ArtifactRef } from "#api/kinds/artifact-ref.ts";

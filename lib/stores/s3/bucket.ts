@@ -89,7 +89,7 @@ export class Bucket {
     try {
       for await (const chunk of collecting(body)) {
         left -= chunk.length;
-        if (left < 0) throw new RangeError("more bytes came than were asked for");
+        if (left < 0) throw new RangeError("received more bytes than were requested");
         yield chunk;
       }
     } catch (error) {

@@ -21,7 +21,7 @@ const failures: readonly Failure[] = [
   {
     codes: /^(InvalidAccessKeyId|SignatureDoesNotMatch|InvalidToken|Unauthorized)$/,
     isFinal: true,
-    says: (from) => `does not know the credentials; correct ${from}`,
+    says: (from) => `does not recognize the credentials; correct ${from}`,
   },
   {
     codes: /^KMS\.AccessDenied/,
@@ -60,23 +60,23 @@ const failures: readonly Failure[] = [
     codes: /CERT|UNABLE_TO_VERIFY/,
     isFinal: true,
     says: () =>
-      `shows a certificate that is not trusted; check ${field}.endpoint of the Runtime, and give its authority in caBundle`,
+      `presented an untrusted certificate; check ${field}.endpoint of the Runtime, and set caBundle to the endpoint's CA`,
   },
   {
     codes: /^(ExpiredToken|TokenRefreshRequired)$/,
     isFinal: false,
-    says: (from) => `says that the token has expired; renew ${from}`,
+    says: (from) => `reports that the token has expired; renew ${from}`,
   },
-  { codes: /^RequestTimeTooSkewed$/, isFinal: false, says: () => "has another time than the node; set both clocks" },
+  { codes: /^RequestTimeTooSkewed$/, isFinal: false, says: () => "reports that its clock differs from the node's clock; synchronize both clocks" },
   {
     codes: /^(BadDigest|XAmzContent(SHA256|Checksum)Mismatch)$/,
     isFinal: false,
-    says: () => "got other bytes than were sent; check the network and its proxies",
+    says: () => "received corrupted data; check the network and any proxies",
   },
   {
     codes: /^(SlowDown|429)$/,
     isFinal: false,
-    says: () => "asks for fewer requests; lower uploadConcurrency, or try again later",
+    says: () => "is throttling requests; lower uploadConcurrency, or try again later",
   },
 ];
 
@@ -106,7 +106,7 @@ export function storeError(error: unknown, { bucket, credentialsSecretName }: Bu
   const [known] = codes.flatMap((one) => failures.filter((failure) => failure.codes.test(one)));
   const from = credentialsSecretName === undefined ? "the identity of the Pod" : `Secret ${credentialsSecretName}`;
   const says =
-    known?.says(from) ?? `does not answer as it should; check the server, and ${field}.endpoint of the Runtime`;
+    known?.says(from) ?? `did not respond as expected; check the server, and ${field}.endpoint of the Runtime`;
   return new (known?.isFinal ? StoreRefusedError : StoreUnavailableError)(
     `bucket ${bucket} ${says} (${codes.join(", ")})`,
   );

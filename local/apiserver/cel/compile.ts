@@ -88,7 +88,7 @@ function identifier(scope: Scope, name: string, offset: number): Code {
   if (variable === undefined) {
     throw scope.fail(
       offset,
-      `undeclared reference to '${name}': known here are ${[...scope.variables.keys()].join(", ")}`,
+      `undeclared reference to '${name}': the available variables are ${[...scope.variables.keys()].join(", ")}`,
     );
   }
   scope.use(name);

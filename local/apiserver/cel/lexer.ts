@@ -86,7 +86,7 @@ export function tokenize(source: string): Token[] {
 function readNumber(source: string, start: number, digits: string): Token {
   const following = source[start + digits.length] ?? "";
   if (following === "u" || following === "U") {
-    throw new CelCompileError(source, start, "unsigned integers are not supported; leave out the 'u'");
+    throw new CelCompileError(source, start, "unsigned integers are not supported; omit the 'u'");
   }
   if (/[A-Za-z0-9_]/.test(following))
     throw new CelCompileError(source, start, `malformed number near ${digits}${following}`);

@@ -55,7 +55,7 @@ function readJson(text: string): Body {
     const value = finite(JSON.parse(text) as unknown, text);
     return { value, duplicates: () => duplicateFields(places()).map(duplicateText), places };
   } catch (error) {
-    throw badRequest(`the body is no JSON: ${whyOf(error)}`);
+    throw badRequest(`the body is not valid JSON: ${whyOf(error)}`);
   }
 }
 
@@ -77,9 +77,9 @@ function readProtobuf(bytes: Buffer): unknown {
     return decodeProtobuf(bytes);
   } catch (error) {
     if (error instanceof MalformedMessageError)
-      throw badRequest(`the body is no protobuf of Kubernetes: ${error.message}`);
+      throw badRequest(`the body is not a Kubernetes protobuf message: ${error.message}`);
     if (!(error instanceof UnknownMessageError)) throw error;
-    throw unsupportedMediaType(bodyTypes, `${error.message} is not read as protobuf here`);
+    throw unsupportedMediaType(bodyTypes, `${error.message} cannot be sent as protobuf to the local cluster`);
   }
 }
 
@@ -111,7 +111,7 @@ function parseYaml(text: string, lineCounter: LineCounter) {
   }
 }
 
-const noYaml = (error: unknown): StatusError => badRequest(`the body is no YAML: ${whyOf(error)}`);
+const noYaml = (error: unknown): StatusError => badRequest(`the body is not valid YAML: ${whyOf(error)}`);
 
 /** How a number is written that is none here: beyond every double, or a word of YAML. */
 const maybeInfinite = /\d{300}|e\+?\d{3}|\.(?:inf|nan)\b/i;

@@ -77,7 +77,7 @@ function openApiV2Answer(accept = ""): HttpAnswer {
 
 function openApiAnswer(openApi: OpenApi, key: string): HttpAnswer {
   const document = openApi.document(key);
-  if (document === undefined) throw noSuchResource(`there is no OpenAPI document ${key}; /openapi/v3 lists them`);
+  if (document === undefined) throw noSuchResource(`OpenAPI document ${key} not found; /openapi/v3 lists the documents`);
   // The address names the content, so nobody has to ask for it twice.
   const headers = {
     "content-type": "application/json",
@@ -92,7 +92,7 @@ function discovery(request: HttpRequest, path: string, groups: readonly Group[])
   const core = groups.filter(({ name }) => name === "");
   const [, root, first, second, ...beyond] = path.split("/");
   if ((root !== "api" && root !== "apis") || beyond.length > 0 || (root === "api" && second !== undefined)) {
-    throw noSuchResource(`nothing is served at ${request.path}; / lists what is`);
+    throw noSuchResource(`nothing is served at ${request.path}; / lists the available paths`);
   }
   if (first === undefined) {
     const form = aggregatedForm(request.headers.accept);
@@ -102,11 +102,11 @@ function discovery(request: HttpRequest, path: string, groups: readonly Group[])
     return jsonAnswer(200, aggregatedDiscovery(chosen, form), { "content-type": contentType });
   }
   const group = root === "api" ? core[0] : named.find(({ name }) => name === first);
-  if (group === undefined) throw noSuchResource(`there is no group ${first}; /apis lists them`);
+  if (group === undefined) throw noSuchResource(`API group ${first} not found; /apis lists the groups`);
   const wanted = root === "api" ? first : second;
   if (wanted === undefined) return jsonAnswer(200, apiGroup(group));
   const found = group.versions.find(({ version }) => version === wanted);
-  if (found === undefined) throw noSuchResource(`there is no version ${wanted} at ${path}; ${root} lists them`);
+  if (found === undefined) throw noSuchResource(`version ${wanted} not found at ${path}; ${root} lists the versions`);
   return jsonAnswer(200, apiResourceList(group.name, found));
 }
 

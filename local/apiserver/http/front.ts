@@ -129,7 +129,7 @@ export function createFront(options: FrontOptions): HttpHandler {
 
   async function podLog(request: HttpRequest, { namespace = "", name = "" }: Route): Promise<HttpAnswer> {
     if (request.method !== "GET") throw methodNotAllowed();
-    if (options.podLog === undefined) throw noSuchResource("this server keeps no logs of Pods");
+    if (options.podLog === undefined) throw noSuchResource("this server does not store Pod logs");
     const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;
     const pod = await api.execute({ method: "GET", path }, options.user);
     return options.podLog(pod.body as StoredObject, request.query, request.signal);
@@ -158,7 +158,7 @@ function verbMethod(method: string): ApiRequest["method"] {
 function refuseImpersonation({ headers }: HttpRequest): void {
   const name = Object.keys(headers).find((header) => header.startsWith("impersonate-"));
   if (name === undefined) return;
-  const message = `${name}: impersonation is not supported by the local cluster, which knows one user; leave out --as`;
+  const message = `${name}: impersonation is not supported by the local cluster, which has only one user; omit --as`;
   throw new StatusError(failure(403, "Forbidden", message));
 }
 

@@ -88,7 +88,7 @@ async function serve(
   response.on("close", () => share?.free());
   const body = share === undefined ? Buffer.alloc(0) : await readBody(incoming, share);
   if (body === "no room") {
-    const message = "too many large requests at a time; try again in a moment";
+    const message = "too many large requests are in progress; try again in a moment";
     return send(statusAnswer(failure(429, "TooManyRequests", message), 1000), response, gone.signal);
   }
   if (body === undefined) {

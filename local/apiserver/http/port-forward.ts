@@ -44,7 +44,7 @@ async function accept(options: PortForwardOptions, { path, query, incoming }: Up
   }
   const [, namespace, pod] = form.exec(path) ?? [];
   if (namespace === undefined || pod === undefined) {
-    throw new StatusError(failure(404, "NotFound", `${path} takes no upgrade; pods/portforward does`));
+    throw new StatusError(failure(404, "NotFound", `${path} does not support connection upgrades; only pods/portforward does`));
   }
   const offered = (incoming.headers["sec-websocket-protocol"] ?? "").split(",").map((one) => one.trim());
   if (incoming.headers.upgrade?.toLowerCase() !== "websocket" || !offered.includes(protocol)) {
@@ -54,7 +54,7 @@ async function accept(options: PortForwardOptions, { path, query, incoming }: Up
   const ports = query.getAll("ports");
   const port = /^\d{1,5}$/.test(ports[0] ?? "") ? Number(ports[0]) : 0;
   if (ports.length !== 1 || port < 1 || port > 65_535) {
-    throw new StatusError(failure(400, "BadRequest", `ports is one port from 1 to 65535, not ${ports.join(",")}`));
+    throw new StatusError(failure(400, "BadRequest", `ports must be a single port from 1 to 65535, not ${ports.join(",")}`));
   }
   return {
     path: await options.resolve(decodeURIComponent(namespace), decodeURIComponent(pod), port),
@@ -84,7 +84,7 @@ function bridge(client: WebSocket, path: string, ports: Buffer): void {
     if (client.bufferedAmount > maxUnsentBytes) process.pause();
   });
   process.on("error", (error) => {
-    client.send(Buffer.concat([errorChannel, Buffer.from(`the port does not answer: ${error.message}`)]));
+    client.send(Buffer.concat([errorChannel, Buffer.from(`could not connect to the port: ${error.message}`)]));
   });
   process.on("close", () => client.close(1000));
   client.on("close", () => process.destroy());

@@ -49,10 +49,10 @@ function customSchema(source: SchemaSource, metadata: string): Schema {
       ...properties,
       apiVersion: source.properties?.apiVersion ?? {
         type: "string",
-        description: "Version of the API of this object.",
+        description: "The API version of this object.",
       },
       kind: source.properties?.kind ?? { type: "string", description: "Kind of this object." },
-      metadata: { description: own?.description ?? "Name, labels and the like.", allOf: [ref(metadata)] },
+      metadata: { description: own?.description ?? "Standard object metadata, such as the name and labels.", allOf: [ref(metadata)] },
     },
   };
 }

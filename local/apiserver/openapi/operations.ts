@@ -13,23 +13,23 @@ const query = (name: string, description: string, type = "string"): Schema => ({
 });
 
 const writing = [
-  query("dryRun", "`All`: the request is checked in every respect and nothing is stored."),
-  query("fieldValidation", "What unknown fields do: `Strict` refuses, `Warn` (default) reports, `Ignore` drops them."),
+  query("dryRun", "`All` validates the request without storing anything."),
+  query("fieldValidation", "How to treat unknown fields: `Strict` rejects them, `Warn` (the default) reports them, and `Ignore` drops them."),
 ];
 const listing = [
   query("labelSelector", "Only objects whose labels match."),
   query("fieldSelector", "Only objects whose fields match."),
-  query("limit", "Objects on a page.", "integer"),
-  query("continue", "Token of the page before."),
-  query("resourceVersion", "State to list, or to watch from."),
+  query("limit", "The maximum number of objects per page.", "integer"),
+  query("continue", "The continue token from the previous page."),
+  query("resourceVersion", "The resource version to list at, or to start watching from."),
   query("resourceVersionMatch", "`Exact` or `NotOlderThan`."),
   query("watch", "Stream changes.", "boolean"),
-  query("timeoutSeconds", "Ends a watch.", "integer"),
-  query("allowWatchBookmarks", "Send versions without changes now and then.", "boolean"),
+  query("How long the watch lasts, in seconds.", "Ends a watch.", "integer"),
+  query("allowWatchBookmarks", "Periodically send bookmark events with the current resource version.", "boolean"),
 ];
 const deleting = [
-  query("dryRun", "`All`: nothing is deleted."),
-  query("gracePeriodSeconds", "Time to end.", "integer"),
+  query("dryRun", "`All` validates the request without deleting anything."),
+  query("How long the object has to terminate, in seconds.", "Time to end.", "integer"),
   query("propagationPolicy", "`Background`, `Foreground` or `Orphan`."),
 ];
 

@@ -26,7 +26,7 @@ export class PatchApplyError extends Error {
  * @throws PatchSyntaxError
  */
 export function parseJsonPatch(patch: unknown): Operation[] {
-  if (!Array.isArray(patch)) throw new PatchSyntaxError("a JSON patch is an array of operations");
+  if (!Array.isArray(patch)) throw new PatchSyntaxError("a JSON patch must be an array of operations");
   return patch.map((item: unknown, index) => parseOperation(item, index));
 }
 

@@ -21,7 +21,7 @@ const directive = "$patch";
  * @throws PatchSyntaxError for a patch that cannot be read, PatchApplyError for one that does not fit
  */
 export function strategicMerge(current: unknown, patch: unknown, node: MergeNode): unknown {
-  if (!isObject(patch)) throw new PatchSyntaxError("a strategic merge patch of an object is an object");
+  if (!isObject(patch)) throw new PatchSyntaxError("a strategic merge patch must be an object");
   return mergeObject(isObject(current) ? current : {}, patch, node);
 }
 
@@ -51,7 +51,7 @@ function mergeObject(current: JsonObject, patch: JsonObject, node: MergeNode | u
 function retained(current: JsonObject, patch: JsonObject): JsonObject {
   const keys = getOwn(patch, retainKeys);
   const result: JsonObject = {};
-  if (keys !== undefined && !isTexts(keys)) throw new PatchSyntaxError(`${retainKeys} is a list of names`);
+  if (keys !== undefined && !isTexts(keys)) throw new PatchSyntaxError(`${retainKeys} must be a list of names`);
   for (const name of Object.keys(current)) {
     if (keys === undefined || keys.includes(name)) setOwn(result, name, current[name]);
   }
@@ -81,7 +81,7 @@ function applyListDirective(result: JsonObject, key: string, patch: JsonObject, 
   const value = patch[key];
   if (key.startsWith(deletePrefix)) {
     const name = key.slice(deletePrefix.length);
-    if (!Array.isArray(value)) throw new PatchSyntaxError(`${key} is a list of values`);
+    if (!Array.isArray(value)) throw new PatchSyntaxError(`${key} must be a list of values`);
     const old = getOwn(result, name);
     if (Array.isArray(old))
       setOwn(
@@ -124,7 +124,7 @@ function mergeItems(
   name: string,
 ): unknown[] {
   const items = patch.map((item) => {
-    if (!isObject(item)) throw new PatchApplyError(`${name}: items of this list are objects`);
+    if (!isObject(item)) throw new PatchApplyError(`${name}: items of this list must be objects`);
     return item;
   });
   if (items.some((item) => item[directive] === "replace")) {
@@ -147,7 +147,7 @@ function mergeItems(
 }
 
 function readOrder(value: unknown, name: string): readonly unknown[] {
-  if (!Array.isArray(value)) throw new PatchSyntaxError(`${orderPrefix}${name} is a list`);
+  if (!Array.isArray(value)) throw new PatchSyntaxError(`${orderPrefix}${name} must be a list`);
   return value;
 }
 

@@ -88,7 +88,7 @@ export function openDatabase(file: string): Database {
         // SQLite may have done so itself.
         if (database.isTransaction) database.exec("ROLLBACK");
         if (!(error instanceof Error && "errcode" in error && noRoom.has(error.errcode))) throw error;
-        throw new DiskFullError(`there is no room left for ${file}`, { cause: error });
+        throw new DiskFullError(`no space is left on the disk for ${file}`, { cause: error });
       }
     },
     close: () => database.close(),
@@ -106,7 +106,7 @@ function open(file: string): DatabaseSync {
     database.exec("PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
     const found = Number(database.prepare("PRAGMA user_version").get()?.user_version ?? 0);
     if (found > formatVersion) {
-      throw new Error(`it has form ${found}, and this version of kruntimes reads form ${formatVersion} at most`);
+      throw new Error(`it has format version ${found}, but this version of kruntimes supports only versions up to ${formatVersion}`);
     }
     if (found === 0) {
       database.exec(`
@@ -126,7 +126,7 @@ function open(file: string): DatabaseSync {
   } catch (error) {
     database.close();
     const why = errorMessage(error);
-    const message = `${file} cannot be opened: ${why}. Use the version that made it, or delete it to begin anew.`;
+    const message = `${file} cannot be opened: ${why}. Use the version of kruntimes that created the file, or delete the file to start over.`;
     throw new Error(message, { cause: error });
   }
 }

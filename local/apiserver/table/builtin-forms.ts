@@ -12,13 +12,13 @@ const nothing = "<none>";
 const replicaSets: TableForm = {
   columns: [
     nameColumn,
-    column("Desired", "Pods that there should be.", { type: "integer" }),
-    column("Current", "Pods that there are.", { type: "integer" }),
-    column("Ready", "Pods that are ready.", { type: "integer" }),
+    column("Desired", "Desired number of Pods.", { type: "integer" }),
+    column("Current", "Current number of Pods.", { type: "integer" }),
+    column("Ready", "Number of ready Pods.", { type: "integer" }),
     ageColumn,
     column("Containers", "Names of the containers.", { wide: true }),
     column("Images", "Images of the containers.", { wide: true }),
-    column("Selector", "Labels that the Pods have.", { wide: true }),
+    column("Selector", "Label selector for the Pods.", { wide: true }),
   ],
   cells(set, now) {
     const containers = items(set, "spec.template.spec.containers");
@@ -36,7 +36,7 @@ const replicaSets: TableForm = {
 };
 
 const namespaces: TableForm = {
-  columns: [nameColumn, column("Status", "Active, or Terminating while it is emptied."), ageColumn],
+  columns: [nameColumn, column("Status", "Active, or Terminating while its contents are being deleted."), ageColumn],
   cells: (namespace, now) => [namespace.metadata.name, text(namespace, "status.phase"), created(namespace, now)],
 };
 
@@ -48,7 +48,7 @@ const configMaps: TableForm = {
 const secrets: TableForm = {
   columns: [
     nameColumn,
-    column("Type", "What the entries are for."),
+    column("Type", "Type of the Secret."),
     column("Data", "Number of entries; values are not shown."),
     ageColumn,
   ],
@@ -74,8 +74,8 @@ const persistentVolumeClaims: TableForm = {
     column("Volume", "Volume that the claim is bound to."),
     column("Capacity", "Size of the volume."),
     column("Access Modes", "How the volume may be mounted."),
-    column("StorageClass", "Class that the claim asks for."),
-    column("VolumeAttributesClass", "Class of attributes that the claim asks for."),
+    column("StorageClass", "Requested storage class."),
+    column("VolumeAttributesClass", "Requested volume attributes class."),
     ageColumn,
     column("VolumeMode", "Filesystem or Block.", { wide: true }),
   ],
@@ -100,11 +100,11 @@ const services: TableForm = {
   columns: [
     nameColumn,
     column("Type", "How the Service is reached."),
-    column("Cluster-IP", "Its address inside the cluster."),
-    column("External-IP", "Its addresses outside the cluster."),
+    column("Cluster-IP", "IP address inside the cluster."),
+    column("External-IP", "IP addresses outside the cluster."),
     column("Port(s)", "Ports that it serves."),
     ageColumn,
-    column("Selector", "Labels of the Pods behind it.", { wide: true }),
+    column("Selector", "Label selector for the Service's Pods.", { wide: true }),
   ],
   cells(service, now) {
     const ports = items(service, "spec.ports").map(({ port, protocol }) => `${String(port)}/${protocol ?? "TCP"}`);
@@ -128,7 +128,7 @@ const leases: TableForm = {
 const controllerRevisions: TableForm = {
   columns: [
     nameColumn,
-    column("Controller", "Object whose revision this is."),
+    column("Controller", "Object that this revision belongs to."),
     column("Revision", "Number of the revision.", { type: "integer" }),
     ageColumn,
   ],
@@ -169,7 +169,7 @@ const roleBindings: TableForm = {
 };
 
 const networkPolicies: TableForm = {
-  columns: [nameColumn, column("Pod-Selector", "Pods that the policy is for."), ageColumn],
+  columns: [nameColumn, column("Pod-Selector", "Pods that the policy applies to."), ageColumn],
   cells: (policy, now) => [
     policy.metadata.name,
     selectorText(getPath(policy, ["spec", "podSelector"])),

@@ -6,15 +6,15 @@ import { column, type TableForm } from "./form.ts";
 /** Events; core/v1 and events.k8s.io/v1 call the same things by different names. */
 export const eventForm: TableForm = {
   columns: [
-    column("Last Seen", "Time since it was observed last."),
+    column("Last Seen", "Time since the event was last observed."),
     column("Type", "Normal or Warning."),
-    column("Reason", "Why it happened, in one word."),
-    column("Object", "What it is about."),
-    column("Subobject", "Part of the object that it is about.", { wide: true }),
+    column("Reason", "Machine-readable reason for the event."),
+    column("Object", "Object that the event refers to."),
+    column("Subobject", "Part of the object that the event refers to.", { wide: true }),
     column("Source", "Component that reported it.", { wide: true }),
     column("Message", "What happened."),
-    column("First Seen", "Time since it was observed first.", { wide: true }),
-    column("Count", "How often it was observed.", { wide: true }),
+    column("First Seen", "Time since the event was first observed.", { wide: true }),
+    column("Count", "Number of times the event was observed.", { wide: true }),
     column("Name", "Name of the Event.", { format: "name", wide: true }),
   ],
   cells(event, now) {

@@ -7,7 +7,7 @@ export type JsonPath = (value: unknown) => unknown;
 export function compileJsonPath(path: string): JsonPath {
   // kubectl takes these, a CRD does not.
   if (!/^(\..|\[)/.test(path))
-    throw new Error(`JSONPath ${JSON.stringify(path)} cannot be read from its beginning: write .name there`);
+    throw new Error(`JSONPath ${JSON.stringify(path)} is invalid; it must start with a field, such as .name`);
   const find = findAll(path);
   return (value) => find(value)[0];
 }

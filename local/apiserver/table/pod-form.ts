@@ -8,14 +8,14 @@ import { ageColumn, column, nameColumn, type RowCondition, type TableForm } from
 export const podForm: TableForm = {
   columns: [
     nameColumn,
-    column("Ready", "Containers that are ready, of all."),
-    column("Status", "Phase of the Pod, or what a container waits for or ended with."),
-    column("Restarts", "How often containers were started again, and when that was last."),
+    column("Ready", "Number of ready containers, out of the total."),
+    column("Status", "Phase of the Pod, or the reason why a container is waiting or has terminated."),
+    column("Restarts", "Number of container restarts, and the time since the last restart."),
     ageColumn,
     column("IP", "Address of the Pod.", { wide: true }),
     column("Node", "Node that the Pod is bound to.", { wide: true }),
-    column("Nominated Node", "Node that will have room for the Pod.", { wide: true }),
-    column("Readiness Gates", "Conditions beyond the containers' that hold, of all.", { wide: true }),
+    column("Nominated Node", "Node that is nominated to run the Pod.", { wide: true }),
+    column("Readiness Gates", "Number of satisfied readiness gates, out of the total.", { wide: true }),
   ],
   cells(pod, now) {
     // Sidecars are init containers that are restarted; they count as containers.

@@ -25,7 +25,7 @@ export function decodeContinue(token: string): ContinueToken {
   try {
     wire = JSON.parse(Buffer.from(token, "base64url").toString());
   } catch {
-    throw badRequest("continue key is not valid: it is not the token of an earlier answer");
+    throw badRequest("continue key is not valid: the token did not come from an earlier response");
   }
   if (!isObject(wire) || wire.v !== "meta.k8s.io/v1") {
     throw badRequest("continue key is not valid: server does not recognize this encoded version");

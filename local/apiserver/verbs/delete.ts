@@ -172,7 +172,7 @@ function checkPreconditions(kind: Kind, old: StoredObject, { preconditions }: De
 /** From the body, or from the query where there is no body. */
 function readDeleteOptions(request: VerbRequest): DeleteOptions {
   const body = request.body === undefined || request.body === null ? {} : copyBody(request.body);
-  if (!isObject(body)) throw badRequest("the body of a deletion is a DeleteOptions object");
+  if (!isObject(body)) throw badRequest("the body of a delete request must be a DeleteOptions object");
   const seconds = body.gracePeriodSeconds ?? numberOf(request.query.gracePeriodSeconds);
   const orphan = body.orphanDependents ?? flagOf(request.query.orphanDependents);
   const policy = body.propagationPolicy ?? request.query.propagationPolicy ?? policyOf(orphan);

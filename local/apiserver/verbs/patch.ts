@@ -51,7 +51,7 @@ export function readPatch(request: Pick<VerbRequest, "body" | "contentType" | "t
   switch (contentType) {
     case "application/merge-patch+json": {
       const document = copyBody(request.body);
-      if (!isObject(document)) throw badRequest("error decoding patch: a merge patch of an object is an object");
+      if (!isObject(document)) throw badRequest("error decoding patch: a merge patch must be an object");
       return (current) => mergePatch(current, document);
     }
     case "application/json-patch+json": {

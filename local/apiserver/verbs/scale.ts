@@ -51,7 +51,7 @@ async function write(
 }
 
 function readReplicas(target: Target, body: unknown, old: StoredObject): number {
-  if (!isObject(body)) throw badRequest("the body of a scale request is a Scale object");
+  if (!isObject(body)) throw badRequest("the body of a scale request must be a Scale object");
   const replicas = getPath(body, ["spec", "replicas"]) ?? 0;
   if (typeof replicas !== "number" || !Number.isSafeInteger(replicas) || replicas < 0) {
     throw invalidObject({ ...target.kind, group: "autoscaling", kind: "Scale" }, old.metadata.name, [

@@ -19,12 +19,12 @@ export function parseArtifactRequest(url: string): ArtifactRequest {
   const [, runUid = "", encoded] = form.exec(pathname) ?? [];
   const name = encoded === undefined ? undefined : decoded(encoded);
   if (name === undefined || !isRunUid(runUid) || checkArtifactName(name) !== undefined) {
-    throw new StatusError(failure(404, "NotFound", `there is no ${pathname}; it is /runs/<uid>/artifacts/<name>`));
+    throw new StatusError(failure(404, "NotFound", `path ${pathname} not found; use /runs/<uid>/artifacts/<name>`));
   }
   const run = searchParams.get("run");
   const workflowRun = searchParams.get("workflowRun");
   if ((run === null) === (workflowRun === null)) {
-    throw new StatusError(failure(400, "BadRequest", "exactly one of run and workflowRun names who has the reference"));
+    throw new StatusError(failure(400, "BadRequest", "set exactly one of the query parameters run and workflowRun to the object that lists the artifact"));
   }
   const holder =
     run === null ? { kind: "WorkflowRun" as const, name: workflowRun ?? "" } : { kind: "Run" as const, name: run };

@@ -42,7 +42,7 @@ export function listenForArtifacts(
       .then((response) => send(response, outgoing))
       .catch((error: unknown) => {
         // The reader left, or the store failed in the middle: a broken connection says that it was not all.
-        logger.info("an artifact was not sent to its end", { error });
+        logger.info("an artifact download was interrupted", { error });
         outgoing.destroy();
       });
   });

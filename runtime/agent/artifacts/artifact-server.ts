@@ -73,14 +73,14 @@ export function createArtifactServer(
 
 async function respond(deps: ArtifactServerDeps, request: ArtifactHttpRequest): Promise<ArtifactHttpResponse> {
   if (request.method !== "GET" && request.method !== "HEAD") {
-    throw new StatusError(failure(405, "MethodNotAllowed", `artifacts are read with GET, not ${request.method}`));
+    throw new StatusError(failure(405, "MethodNotAllowed", `method ${request.method} is not allowed; use GET to read artifacts`));
   }
   const asked = parseArtifactRequest(request.url);
   const ref = await recordedRef(deps, asked, request.signal);
   const etag = `"${ref.digest}"`;
   if (request.headers["if-match"] !== undefined && request.headers["if-match"] !== etag) {
     throw new StatusError(
-      failure(412, "PreconditionFailed", `artifact ${asked.name} has another digest: ${ref.digest}`),
+      failure(412, "PreconditionFailed", `artifact ${asked.name} has a different digest: ${ref.digest}`),
     );
   }
   const opened = await deps.store.open(ref);
@@ -100,8 +100,8 @@ function transfer(
 ): ArtifactHttpResponse {
   const { sizeBytes } = opened;
   if (sizeBytes !== ref.sizeBytes) {
-    const message = `the store has ${sizeBytes} bytes of artifact ${ref.name}, its reference says ${ref.sizeBytes}`;
-    throw new StatusError(failure(500, "InternalError", `${message}; the store was changed by somebody else`));
+    const message = `artifact ${ref.name} has ${sizeBytes} bytes in the store, but its reference specifies ${ref.sizeBytes}`;
+    throw new StatusError(failure(500, "InternalError", `${message}; the store was modified outside kruntimes`));
   }
   const range = parseRange(headers.range, sizeBytes);
   if (range === "unsatisfiable") {
@@ -140,7 +140,7 @@ async function recordedRef(
     if (found !== undefined) return found;
   } catch (error) {
     if (!isNotFound(error)) throw error;
-    throw new StatusError(failure(404, "NotFound", `there is no ${kind} ${name} in namespace ${deps.namespace}`));
+    throw new StatusError(failure(404, "NotFound", `${kind} "${name}" not found in namespace ${deps.namespace}`));
   }
   const message = `${kind} ${name} has no artifact ${asked.name} of Run ${asked.runUid}`;
   throw new StatusError(failure(404, "NotFound", message));
@@ -161,7 +161,7 @@ async function refsOf(
 }
 
 const tooMany = () =>
-  new StatusError(failure(429, "TooManyRequests", `${maxDownloads} artifacts are being read already`), 1000);
+  new StatusError(failure(429, "TooManyRequests", `${maxDownloads} artifact downloads are already in progress`), 1000);
 
 function asStatusError(error: unknown): StatusError {
   if (error instanceof StatusError) return error;

@@ -40,7 +40,7 @@ export async function sweepArtifacts(deps: SweepDeps, minAgeMs: number, signal: 
       await store.delete(runUid);
       removed.push(runUid);
     } catch (error) {
-      logger.warn("artifacts that nobody refers to cannot be removed; the next sweep tries again", { runUid, error });
+      logger.warn("could not remove unreferenced artifacts; retrying in the next sweep", { runUid, error });
     }
   }
   return removed;

@@ -79,7 +79,7 @@ function revealedBy(outputs: Readonly<Record<string, string>>, secrets: readonly
   const [name, text] = Object.entries(outputs).find((output) => output.some(holds)) ?? [];
   if (name === undefined || text === undefined) return undefined;
   const which = holds(name) ? "the name of an output" : `output "${name}"`;
-  return `${which} holds the value of a Secret, and everybody who reads Runs would see it; write it to a file instead`;
+  return `${which} contains the value of a Secret, which anyone who can read Runs would see; write the value to a file instead`;
 }
 
 /** Too many, or a directory that was replaced by something else, are for the upload to refuse. */
@@ -118,13 +118,13 @@ export async function upload(
   const id = { runUid: run.metadata.uid, attempt: run.status?.attempt ?? 1 };
   if ((await collections?.begin(id)) === false) {
     const message =
-      "the agent ran out of memory while it stored the artifacts; leave fewer files, or pack them yourself";
+      "the agent ran out of memory while storing the artifacts; write fewer files, or pack them into an archive";
     return { type: "FAILED", reason: "ArtifactInvalid", message };
   }
   const late = new AbortController();
   const signal = AbortSignal.any([ended, late.signal]);
   const given = formatDuration(afterLimitMs);
-  const tooLate = `the artifacts were not stored within ${given} after the time limit; raise spec.timeout`;
+  const tooLate = `the artifacts were not stored within ${given} after the timeout; raise spec.timeout`;
   const left = uploadDeadline(run, clock.now()) - clock.now();
   const cancel = Number.isFinite(left)
     ? clock.after(left, () => late.abort(new StoreUnavailableError(tooLate)))

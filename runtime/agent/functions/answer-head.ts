@@ -8,7 +8,7 @@ const reservedNames =
 const nameForm = /^[\w!#$%&'*+.^`|~-]+$/;
 const valueForm = /^[\t\x20-\x7e\x80-\xff]*$/;
 
-const refusal = (what: string) => new CallFailedError("HandlerFailed", `the handler answered with ${what}`);
+const refusal = (what: string) => new CallFailedError("HandlerFailed", `the handler responded with ${what}`);
 
 /**
  * The status and headers that a worker sent, with names in lower case. A header with several values is a list.
@@ -20,7 +20,7 @@ export function answerHead(
   contentType: string,
 ): Pick<FunctionAnswer, "status" | "headers" | "contentType"> {
   if (status !== undefined && !isStatus(status))
-    throw refusal(`the status ${JSON.stringify(status)}; give a number from 200 to 599`);
+    throw refusal(`the status ${JSON.stringify(status)}; use a number from 200 to 599`);
   const own = new Map<string, string | string[]>();
   for (const [name, given] of Object.entries(headers ?? {})) {
     if (reservedNames.test(name)) continue;

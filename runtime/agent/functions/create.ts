@@ -35,7 +35,7 @@ export function createFunction(
 ): FunctionService {
   const { clock, random, logger, executor, files, workers } = deps;
   const { base, layout, log, mask, changed } = place;
-  if (workers === undefined) throw new Error("the agent of this Pod serves no functions; restart the Pod");
+  if (workers === undefined) throw new Error("this Pod's agent does not serve functions; restart the Pod");
   const { script: _, ...started } = base;
   const maxMemoryBytes = mode.workerMemory === undefined ? undefined : wholeNumber(mode.workerMemory);
   return new FunctionService({

@@ -62,7 +62,7 @@ export class FunctionService implements Service {
 
   refuse(): void {
     this.#isEnding = true;
-    this.#pool.refuse("the function ends and takes no new calls");
+    this.#pool.refuse("the function is shutting down and is not accepting new calls");
     this.#changed();
   }
 
@@ -73,7 +73,7 @@ export class FunctionService implements Service {
   }
 
   refusal(): ApiStatus {
-    return failure(400, "BadRequest", "it is a function, which is called, and no session");
+    return failure(400, "BadRequest", "this Run is a function, not a session; call it instead of connecting to it");
   }
 
   async connect(socket: MessageSocket): Promise<void> {

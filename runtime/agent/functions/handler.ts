@@ -40,7 +40,7 @@ export async function findHandler(files: Files, directory: string, handler: stri
   const cut = handler.lastIndexOf(".");
   const [module, name] = [handler.slice(0, Math.max(0, cut)), handler.slice(cut + 1)];
   if (module === "" || name === "") {
-    throw new HandlerNotFoundError(`mode.function.handler: "${handler}" is not module.function`);
+    throw new HandlerNotFoundError(`mode.function.handler: "${handler}" must have the form module.function`);
   }
   const found: { readonly language: Language; readonly file: string }[] = [];
   for (const language of languages) {
@@ -56,11 +56,11 @@ export async function findHandler(files: Files, directory: string, handler: stri
   const [only, other] = found;
   if (only === undefined) {
     const tried = languages.flatMap(({ endings }) => endings).join(", ");
-    throw new HandlerNotFoundError(`the source has no file ${module} with one of the endings ${tried}`);
+    throw new HandlerNotFoundError(`the source has no file ${module} with any of the extensions ${tried}`);
   }
   if (other !== undefined) {
     const names = found.map(({ file }) => file).join(" and ");
-    throw new HandlerNotFoundError(`the source has ${names}, and ${module} could be any of them: rename all but one`);
+    throw new HandlerNotFoundError(`the module ${module} is ambiguous, because the source contains ${names}; rename all but one of these files`);
   }
   const { program, interpreter } = only.language;
   // With a workspace, a Git source is not in the working directory.

@@ -91,7 +91,7 @@ export class WorkerPool {
     if (this.#refusal !== undefined) throw new CallFailedError("Finalizing", this.#refusal);
     const { callMs, queueSize, parallelism } = this.#deps.settings;
     if (this.#busy >= parallelism + queueSize) {
-      const message = `${parallelism} calls are at work and ${queueSize} wait; try again in a moment`;
+      const message = `the function is busy (${parallelism} calls running, ${queueSize} queued); try again in a moment`;
       throw new CallFailedError("TooManyCalls", message);
     }
     this.#count(1);
@@ -101,7 +101,7 @@ export class WorkerPool {
     const cancelTimer = this.#deps.clock.after(callMs, () => {
       const why =
         taken === undefined && this.#backoff.isWaiting ? ", because the workers keep crashing; see the log" : "";
-      const message = `there was no answer within ${callMs} ms${why}`;
+      const message = `the function did not respond within ${callMs} ms${why}`;
       late.reject(new CallFailedError("CallTimeout", message));
       if (taken !== undefined) this.#discard(taken, message, "CallTimeout");
     });
@@ -193,7 +193,7 @@ export class WorkerPool {
     try {
       this.#giveBack(await this.#track(this.#start()));
     } catch (error) {
-      this.#deps.logger.info("a worker of a function did not start", { error });
+      this.#deps.logger.info("a function worker failed to start", { error });
       if (++this.#failedStarts < startsBeforeGivingUp) return this.#grow();
       this.#failedStarts = 0;
       this.#recordCrash();
@@ -230,7 +230,7 @@ export class WorkerPool {
     if (this.#closed !== undefined) return;
     const delayMs = this.#backoff.recordCrash();
     if (delayMs > 0)
-      this.#deps.logger.warn("the workers of a function keep crashing; delaying the next start", { delayMs });
+      this.#deps.logger.warn("function workers keep crashing; delaying the next start", { delayMs });
   }
 
   #finishCall(one: StartedWorker): void {
@@ -250,7 +250,7 @@ export class WorkerPool {
     const { maxCalls = Number.POSITIVE_INFINITY, maxMemoryBytes = Number.POSITIVE_INFINITY } = this.#deps.settings;
     const { calls, memoryBytes } = one.worker;
     if (calls >= maxCalls || memoryBytes > maxMemoryBytes) {
-      this.#discard(one, calls >= maxCalls ? `it has answered ${calls} calls` : `it has needed ${memoryBytes} bytes`);
+      this.#discard(one, calls >= maxCalls ? `it has handled ${calls} calls` : `it has used ${memoryBytes} bytes of memory`);
       return;
     }
     const [next] = this.#waiting;
@@ -271,10 +271,10 @@ export class WorkerPool {
     this.#track(one.end()).then(
       () => {
         if (this.#closed !== undefined) return;
-        this.#deps.logger.info("a worker of a function is replaced", { reason });
+        this.#deps.logger.info("replacing a function worker", { reason });
         this.#replace();
       },
-      (error: unknown) => this.#deps.logger.warn("a worker of a function may still run", { error }),
+      (error: unknown) => this.#deps.logger.warn("could not stop a function worker; it may still be running", { error }),
     );
   }
 

@@ -78,7 +78,7 @@ export class ShellLink implements Worker {
       return [bytes.subarray(0, at), Number(bytes.toString("latin1", at + end.byteLength))] as const;
     });
     if (exitCode !== 0) {
-      throw new CallFailedError("HandlerFailed", `the function ended with exit code ${exitCode}; the log may say why`);
+      throw new CallFailedError("HandlerFailed", `the function exited with code ${exitCode}; check its log for details`);
     }
     const contentType = isUtf8(body) ? "text/plain; charset=utf-8" : "application/octet-stream";
     return { answer: { contentType, body }, free: Promise.resolve() };

@@ -55,10 +55,10 @@ export class WorkerLink implements Worker {
           this.#waiting = undefined;
           resolve(frame);
         } else if (this.#frame === undefined) this.#frame = frame;
-        else throw new Error("a message that nobody asked for");
+        else throw new Error("unexpected message");
       }
     } catch (error) {
-      this.close(`the worker broke the protocol: ${errorMessage(error)}`);
+      this.close(`the worker violated the protocol: ${errorMessage(error)}`);
     }
   }
 
@@ -152,8 +152,8 @@ export class WorkerLink implements Worker {
 
   #failureOf({ head, body }: Frame): CallFailedError {
     if (head.type !== "error") {
-      this.close("the worker broke the protocol: an answer that makes no sense");
-      return new CallFailedError("WorkerLost", "the worker broke the protocol");
+      this.close("the worker violated the protocol: malformed response");
+      return new CallFailedError("WorkerLost", "the worker violated the protocol");
     }
     // The body holds the message and then the trace. Workers never shorten them, so that Secrets can still be recognized.
     const traceAt = typeof head.messageBytes === "number" ? head.messageBytes : body.byteLength;

@@ -50,11 +50,11 @@ export async function listenForWorkers(path: string, maxAnswerBytes: number, clo
 
   async function admit(link: WorkerLink): Promise<void> {
     const late = new AbortController();
-    void sleep(clock, helloMs, late.signal).then(() => late.signal.aborted || link.close("it did not say who it is"));
+    void sleep(clock, helloMs, late.signal).then(() => late.signal.aborted || link.close("the worker did not identify itself in time"));
     const { worker, secret } = await link.hello().catch(() => ({ worker: "", secret: "" })); // it left
     late.abort();
     const known = expected.get(worker);
-    if (known === undefined || !isSame(known.secret, secret)) return link.close("nobody expects it");
+    if (known === undefined || !isSame(known.secret, secret)) return link.close("the worker is unknown");
     expected.delete(worker);
     known.resolve(link);
   }

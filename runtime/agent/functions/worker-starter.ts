@@ -105,7 +105,7 @@ export class WorkerStarter {
           const at = offset;
           offset += data.byteLength;
           this.#patiently(() => executor.input({ ...id, offset: at, data })).catch((error: unknown) =>
-            link.close(`the worker takes no calls: ${errorMessage(error)}`),
+            link.close(`the worker is not accepting calls: ${errorMessage(error)}`),
           );
         },
         destroy: () => void executor.input({ ...id, offset, data: new Uint8Array(), end: true }).catch(() => {}), // it has ended

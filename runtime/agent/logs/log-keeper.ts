@@ -44,7 +44,7 @@ export class LogKeeper {
       this.#isSpoolFailing = false;
     } catch (error) {
       // Readers see the gap by the numbers of the records.
-      if (!this.#isSpoolFailing) logger.warn("records cannot be kept for the store", { ...target, error });
+      if (!this.#isSpoolFailing) logger.warn("could not buffer log records for the artifact store", { ...target, error });
       this.#isSpoolFailing = true;
     }
   };
@@ -54,7 +54,7 @@ export class LogKeeper {
     if (!this.#deps.spool.has(target)) return;
     const work = this.#store(target, signal)
       .catch((error: unknown) =>
-        this.#deps.logger.warn("a log cannot be kept; it goes with this Pod", { ...target, error }),
+        this.#deps.logger.warn("could not store a log; it will be lost when this Pod is deleted", { ...target, error }),
       )
       .finally(() => this.#underWay.delete(work));
     this.#underWay.add(work);
@@ -93,7 +93,7 @@ export class LogKeeper {
   async #store(target: LogTarget, life: AbortSignal): Promise<void> {
     const { clock, random, spool, store, budgetBytes } = this.#deps;
     const late = new AbortController();
-    const cancel = clock.after(patienceMs, () => late.abort(new Error("the store did not take it in ten minutes")));
+    const cancel = clock.after(patienceMs, () => late.abort(new Error("the upload to the store did not finish within ten minutes")));
     const signal = AbortSignal.any([life, late.signal]);
     const put = async () => {
       const log = await this.open(target);

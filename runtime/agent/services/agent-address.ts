@@ -11,6 +11,6 @@ const isPort = (text: string) => /^\d{1,5}$/.test(text) && Number(text) <= 65_53
 export function agentAddress(what: string, port: string | undefined, socket: string | undefined) {
   if (socket !== undefined) return { socket };
   if (port === undefined) return undefined;
-  if (!isPort(port)) throw new Error(`kruntimes agent: --${what}-port=${port} is no port`);
+  if (!isPort(port)) throw new Error(`kruntimes agent: --${what}-port=${port} is not a valid port`);
   return { port: Number(port) };
 }

@@ -36,10 +36,10 @@ export function observeService(
   if (snapshot.value !== "Open") return undefined;
   if (seen.drain !== undefined) return { type: "DRAIN", message: seen.drain };
   if (isOver(seen.aloneSince, leaseMs, now)) {
-    return { type: "EXPIRE", message: `nobody was connected for ${formatDuration(leaseMs ?? 0)}` };
+    return { type: "EXPIRE", message: `no client was connected for ${formatDuration(leaseMs ?? 0)}` };
   }
   if (isOver(seen.idleSince, idleMs, now)) {
-    return { type: "EXPIRE", message: `nothing was asked of it for ${formatDuration(idleMs ?? 0)}` };
+    return { type: "EXPIRE", message: `no requests were received for ${formatDuration(idleMs ?? 0)}` };
   }
   return undefined;
 }

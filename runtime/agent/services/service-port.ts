@@ -65,7 +65,7 @@ function guardedServer(
       const caller = fingerprint === undefined ? undefined : await address.identify(fingerprint);
       if (caller !== undefined) return caller;
     } catch (error) {
-      logger.warn("the key of a caller cannot be looked up", { error });
+      logger.warn("could not look up a caller's key", { error });
     }
     socket.destroy();
     return undefined;
@@ -88,7 +88,7 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
     if ((await isFrom(request, "gateway")) && answerCall(request, response, (uid) => functionOf(find(uid)))) return;
     if (keeper && (await isFrom(request, "run-extension-api")) && answerKeptLog(request, response, keeper)) return;
     response.writeHead(403, { "content-type": "application/json" });
-    response.end(JSON.stringify(failure(403, "Forbidden", "the agent serves nothing of that kind to this caller")));
+    response.end(JSON.stringify(failure(403, "Forbidden", "this caller is not allowed to make this request to the agent")));
   });
   const sockets = new WebSocketServer({
     noServer: true,
@@ -120,7 +120,7 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
         client.ping();
       }, pingMs);
       client.on("close", () => clearInterval(timer));
-      void service.connect(messageSocket(client, "a client of a session"));
+      void service.connect(messageSocket(client, "a session client"));
     });
   });
   limitConnections(server, maxConnections, deps.logger);

@@ -55,11 +55,11 @@ const messages: Readonly<Record<string, Readonly<Record<string, Test>>>> = {
 /** What is wrong with a message of a client, with the place; undefined when it is right. */
 export function checkMessage(message: ClientMessage): string | undefined {
   const value: unknown = message;
-  if (!isRecord(value)) return "a message is a JSON object";
+  if (!isRecord(value)) return "a message must be a JSON object";
   const form = Object.hasOwn(messages, String(value.type)) ? messages[String(value.type)] : undefined;
-  if (form === undefined) return `type: ${String(value.type)} is not known; write ${Object.keys(messages).join(", ")}`;
+  if (form === undefined) return `type: ${String(value.type)} is unknown; use one of ${Object.keys(messages).join(", ")}`;
   if (value.type !== "list" && !(isText(value.id) && /^[A-Za-z0-9_.-]{1,128}$/.test(value.id as string))) {
-    return "id: 1 to 128 letters, digits, '-', '_' and '.'";
+    return "id: must be 1 to 128 letters, digits, '-', '_' or '.'";
   }
   return checkFields("", value, form, ["type", "id"]);
 }
@@ -69,13 +69,13 @@ export function checkOperation(asked: SessionOperation): string | undefined {
   const operation = asked as Fields;
   const [name = "", ...others] = Object.keys(operation);
   const form = Object.hasOwn(operations, name) ? operations[name] : undefined;
-  if (form === undefined || others.length > 0) return `operation: exactly one of ${Object.keys(operations).join(", ")}`;
+  if (form === undefined || others.length > 0) return `operation: must have exactly one of ${Object.keys(operations).join(", ")}`;
   const content = operation[name];
-  if (!isRecord(content)) return `operation.${name}: an object`;
+  if (!isRecord(content)) return `operation.${name}: must be an object`;
   const problem = checkFields(`operation.${name}.`, content, form, []);
   if (problem !== undefined || name !== "command") return problem;
   const isCommand = (content.argv === undefined) !== (content.shell === undefined);
-  return isCommand && content.argv?.toString() !== "" ? undefined : "operation.command: exactly one of argv and shell";
+  return isCommand && content.argv?.toString() !== "" ? undefined : "operation.command: must have exactly one of argv and shell";
 }
 
 function checkFields(path: string, value: Fields, form: Readonly<Record<string, Test>>, more: readonly string[]) {
@@ -88,5 +88,5 @@ function checkFields(path: string, value: Fields, form: Readonly<Record<string, 
   }
   const known = [...more, ...Object.keys(form).map((name) => name.replace("?", ""))];
   const unknown = Object.keys(value).find((name) => !known.includes(name));
-  return unknown === undefined ? undefined : `${path}${unknown}: no such field`;
+  return unknown === undefined ? undefined : `${path}${unknown}: unknown field`;
 }

@@ -25,7 +25,7 @@ export function lastEventOf(exit: ExecutionExit, seq: number): OperationEvent {
     case "exited":
     case "start-failed": {
       const number = signal === undefined ? 0 : (constants.signals[signal as keyof typeof constants.signals] ?? 0);
-      const explanation = [outOfMemory ? "memory ran out (OOMKilled)" : "", message].filter(Boolean).join(": ");
+      const explanation = [outOfMemory ? "out of memory (OOMKilled)" : "", message].filter(Boolean).join(": ");
       const result = {
         exitCode: exitCode ?? 128 + number,
         ...(signal !== undefined && { signal }),

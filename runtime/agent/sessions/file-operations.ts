@@ -191,7 +191,7 @@ function failureOf(
   signal: AbortSignal,
 ): { reason: SessionFailure; message: string } {
   const message = paths.shorten(errorMessage(error));
-  if (signal.aborted) return { reason: "Cancelled", message: "it was cancelled" };
+  if (signal.aborted) return { reason: "Cancelled", message: "the operation was cancelled" };
   if (error instanceof InvalidOperationError || error instanceof ArtifactInvalidError)
     return { reason: "Invalid", message };
   return { reason: (isFilesError(error) && failures[error.code]) || "FileFailed", message };

@@ -110,7 +110,7 @@ export class Session implements Service {
       }
     } catch (error) {
       if (error instanceof SyntaxError) socket.close(sessionCloseCodes.malformed, "a message does not begin with JSON");
-      else this.#deps.logger.debug("a client of a session is gone", { error });
+      else this.#deps.logger.debug("a session client disconnected", { error });
     } finally {
       left.abort();
       for (const one of attached.values()) one.abort();
@@ -145,7 +145,7 @@ export class Session implements Service {
       case "attach": {
         const operation = message.type === "send" ? this.#begin(id, message.operation) : known;
         if (operation === undefined || "reason" in operation) {
-          const why = operation ?? { reason: "NotFound" as const, message: `there is no operation ${id}` };
+          const why = operation ?? { reason: "NotFound" as const, message: `operation ${id} not found` };
           return say({ type: "failed", id, seq: 0, ...why });
         }
         await say({ type: "accepted", id });
@@ -222,11 +222,11 @@ export class Session implements Service {
     const known = this.#operations.get(id);
     if (known !== undefined) {
       if (known.digest === digest) return known;
-      return { reason: "Conflict", message: `the id ${id} was used for something else; every operation needs its own` };
+      return { reason: "Conflict", message: `the id ${id} was already used for a different operation; use a new id for each operation` };
     }
     const problem = checkOperation(asked);
     if (problem !== undefined) return { reason: "Invalid", message: problem };
-    if (this.#isRefusing) return { reason: "Finalizing", message: "the session ends and takes nothing new" };
+    if (this.#isRefusing) return { reason: "Finalizing", message: "the session is closing and is not accepting new operations" };
     if (this.#unfinished.length >= maxUnfinished) {
       const message = `the session already has ${maxUnfinished} unfinished operations; try again when one has finished`;
       return { reason: "QueueFull", message };

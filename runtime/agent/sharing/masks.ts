@@ -34,7 +34,7 @@ export async function sharedMasks(
       if (text.length > maxBytes || named.size > maxLines) return undefined;
       await files
         .writeFile(path, text)
-        .catch((error) => logger.warn("masks are not kept for the next Runs", { workspace, error }));
+        .catch((error) => logger.warn("could not save the masked values for later Runs", { workspace, error }));
       patterns = secretPatterns([...patterns, ...fresh]);
       return patterns;
     },

@@ -54,11 +54,11 @@ export async function sharedVariables(
 }
 
 function variablesIn(file: Uint8Array): [string, string][] {
-  const refuse = (why: string) => new SharedFileError(`what was written to $KRUNTIME_ENV ($GITHUB_ENV): ${why}`);
+  const refuse = (why: string) => new SharedFileError(`invalid content in $KRUNTIME_ENV ($GITHUB_ENV): ${why}`);
   // A broken line may be a part of a secret.
   const parsed = parseOutputs(file, () => "...", limits);
   if (!parsed.ok) throw refuse(parsed.message.replace(/^outputs /, ""));
   const reserved = Object.keys(parsed.outputs).find((name) => name !== "TMPDIR" && isReservedVariable(name));
-  if (reserved !== undefined) throw refuse(`${reserved} is set by the platform; choose another name`);
+  if (reserved !== undefined) throw refuse(`${reserved} is set by kruntimes; choose another name`);
   return Object.entries(parsed.outputs);
 }

@@ -33,7 +33,7 @@ export async function removeStrayFiles(
       if ((await removeOnce(deps, isOurs, signal)) === 0) return;
     } catch (error) {
       if (signal.aborted) return;
-      deps.logger.warn("files of ended Runs cannot be removed; trying again", { error });
+      deps.logger.warn("could not remove the files of finished Runs; retrying", { error });
     }
     await sleep(deps.clock, againMs, signal);
   }

@@ -42,14 +42,14 @@ export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promis
       const turn = await takeTurn(deps, signal);
       if (turn === "mine") {
         const removed = await sweepArtifacts(deps, intervalMs, signal);
-        if (removed.length > 0) logger.info("artifacts that nobody refers to are removed", { runs: removed.length });
+        if (removed.length > 0) logger.info("removed unreferenced artifacts", { runs: removed.length });
         await deps.keeper?.sweep(signal);
         await deps.store.abandonUploads?.(clock.now() - abandonedMs);
       } else {
         waitMs = turn.dueInMs;
       }
     } catch (error) {
-      if (!signal.aborted) logger.warn("artifacts cannot be swept; the next turn tries again", { error });
+      if (!signal.aborted) logger.warn("could not sweep artifacts; retrying in the next sweep", { error });
     }
   }
 }

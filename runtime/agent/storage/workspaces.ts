@@ -53,10 +53,10 @@ export class Workspaces {
     // Not in the cache yet: the claim comes first, preparation reads it live.
     if (workspace === undefined) return undefined;
     if (workspace.metadata.deletionTimestamp !== undefined) {
-      return `workspace ${name} is being deleted and takes no new Run`;
+      return `workspace ${name} is being deleted and is not accepting new Runs`;
     }
     const { phase = "Pending" } = workspace.status ?? {};
-    return phase === "Bound" ? undefined : `workspace ${name} is ${phase} and takes no new Run`;
+    return phase === "Bound" ? undefined : `workspace ${name} is ${phase} and is not accepting new Runs`;
   }
 
   /** A program that was begun by an earlier process of this agent uses, or has used, the workspace of that name. */

@@ -22,14 +22,14 @@ export function systemMemory(
   const cgroup = process.ppid <= 1 ? oomGroup() : undefined;
   if (cgroup === undefined) return { memory: countedMemory() };
   const own = ownCgroups(cgroup);
-  log.info(own ? "each Run has a cgroup of its own" : "Runs share a cgroup: near its limit the largest one is ended");
+  log.info(own ? "each Run has a dedicated cgroup" : "Runs share a cgroup; near the memory limit, the largest Run is killed");
   if (own !== undefined) return { memory: own };
   const note = (runUid: string) => {
     try {
       rmSync(notePath, { force: true });
       if (runUid !== "") symlinkSync(runUid, notePath);
     } catch (error) {
-      log.warn("cannot note which Run is the largest", { error });
+      log.warn("could not record which Run uses the most memory", { error });
     }
   };
   const largestBefore = noteAt(notePath);

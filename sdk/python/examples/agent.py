@@ -1,4 +1,4 @@
-"""A language model works in a sandbox of its own: `MODEL_URL=http://localhost:8080/v1 MODEL=NAME python agent.py "TASK"`.
+"""A language model works in a dedicated sandbox: `MODEL_URL=http://localhost:8080/v1 MODEL=NAME python agent.py "TASK"`.
 
 The server is any with the chat completions API. Its key (MODEL_KEY) stays here: the sandbox sees commands only.
 """
@@ -13,7 +13,7 @@ from kruntimes import OperationError, connect
 
 SHELL = {
     "name": "shell",
-    "description": "Runs a shell command. Files stay between commands.",
+    "description": "Runs a shell command. Files persist between commands.",
     "parameters": {"type": "object", "properties": {"command": {"type": "string"}}, "required": ["command"]},
 }
 key = {"authorization": f"Bearer {os.environ.get('MODEL_KEY', 'none')}"}
@@ -36,4 +36,4 @@ with connect() as cluster, cluster.open_session("python", isolated=True) as sand
                 seen = str(error)
             messages.append({"role": "tool", "tool_call_id": call["id"], "content": seen[-4000:]})
     else:
-        sys.exit("the model has come to no end in 20 turns")
+        sys.exit("the model did not finish within 20 turns")

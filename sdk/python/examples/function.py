@@ -1,4 +1,4 @@
-"""Calls the function greet, which `krt function deploy greet.py` has deployed."""
+"""Calls the function greet. Deploy it first with `krt function deploy greet.py`."""
 
 from kruntimes import CallError, connect
 
@@ -6,4 +6,4 @@ with connect() as cluster:
     try:
         print(cluster.call("greet", {"name": "Ada"}))
     except CallError as error:
-        print("it failed:", error)
+        print("the call failed:", error)

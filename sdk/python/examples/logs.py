@@ -1,4 +1,4 @@
-"""Follows what a task prints. Logs need a kubeconfig."""
+"""Follows the log of a task. Reading logs requires a kubeconfig."""
 
 from kruntimes import connect
 

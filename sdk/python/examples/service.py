@@ -10,4 +10,4 @@ def handle(event: Any, context: Any) -> Any:
         case "GET", ["primes", limit] if limit.isdecimal():
             return [n for n in PRIMES if n < int(limit)]
         case _:
-            return context.response({"error": "there is GET /primes/LIMIT"}, status=404)
+            return context.response({"error": "not found; use GET /primes/LIMIT"}, status=404)

@@ -1,4 +1,4 @@
-"""Runs a task, reads its output value and downloads what it has stored."""
+"""Runs a task, reads its output value and downloads its artifact."""
 
 from kruntimes import connect
 

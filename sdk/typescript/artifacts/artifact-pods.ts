@@ -33,7 +33,7 @@ export async function readersOf(
   const [name] = able;
   if (name === undefined) {
     return {
-      problem: `no Runtime of namespace ${namespace} has the store of the artifact (${storeOf(ref)}); create one, with replicas: 0 if you like`,
+      problem: `no Runtime in namespace ${namespace} uses the artifact's store (${storeOf(ref)}); create one (replicas: 0 is enough)`,
     };
   }
   const selection = { namespace, labelSelector: `${labels.runtime} in (${able.join(",")}),!${labels.isolation}` };
@@ -53,14 +53,14 @@ export async function readersOf(
     }
   } catch (error) {
     if (isForbidden(error))
-      return { problem: `${none}, and asking for one that reads takes patch on runtimes and watch on pods` };
+      return { problem: `${none}, and starting a reader Pod requires permission to patch runtimes and watch pods` };
     if (!late.signal.aborted) throw error;
   } finally {
     cancel();
   }
   signal?.throwIfAborted();
   return {
-    problem: `${none}, and none that reads has started; see kubectl describe pods -n ${namespace} -l ${labels.runtime}=${name}`,
+    problem: `${none}, and the reader Pod did not start; see kubectl describe pods -n ${namespace} -l ${labels.runtime}=${name}`,
   };
 }
 

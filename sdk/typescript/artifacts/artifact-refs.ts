@@ -2,13 +2,15 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 
-/** A stored artifact, and whose status says so. */
+/** A stored artifact, and the Run or WorkflowRun that lists it in its status. */
 export interface ArtifactEntry {
-  /** Name that it is listed by. */
+  /** The name of the artifact. */
   readonly name: string;
-  /** Job of the WorkflowRun. */
+  /** For an artifact of a WorkflowRun, the job that stored it. */
   readonly job?: string;
+  /** The Run or WorkflowRun that lists the artifact. */
   readonly holder: ArtifactHolder;
+  /** The location, size and digest of the artifact. */
   readonly ref: ArtifactRef;
 }
 
@@ -32,7 +34,7 @@ export function artifactsOfWorkflowRun({ metadata, status }: WorkflowRun): Artif
   );
 }
 
-/** What an agent is asked for: path and query. `undefined` when the reference leads to no artifact of a Run. */
+/** Returns the path and query to request from an agent, or `undefined` if the reference does not point to a Run's artifact. */
 export function agentPath({ ref, holder }: Pick<ArtifactEntry, "ref" | "holder">): string | undefined {
   const { filesystem, s3 } = ref.location;
   const [, runUid, name] = /(?:^|\/)runs\/([^/]+)\/artifacts\/([^/]+)$/.exec(filesystem?.path ?? s3?.key ?? "") ?? [];

@@ -20,8 +20,8 @@ export interface Artifacts {
   ofRun(run: Run): ArtifactEntry[];
   ofWorkflowRun(run: WorkflowRun): ArtifactEntry[];
   /**
-   * Downloads into a file. What arrives is kept beside it under a hidden name until size and digest are verified, so an
-   * interrupted download goes on where it was, and the file is there whole or not at all.
+   * Downloads an artifact to a file. The data is written to a hidden file in the same directory until its size and digest are
+   * verified, so an interrupted download resumes and the file never appears incomplete.
    *
    * @throws ArtifactNotReadableError, ArtifactDamagedError, StatusError, TransportError
    */
@@ -29,14 +29,14 @@ export interface Artifacts {
 }
 
 export interface DownloadOptions {
-  /** Replaces a file that is there; default: it is an error. */
+  /** Whether to replace an existing file. By default, an existing file is an error. */
   readonly overwrite?: boolean;
   readonly signal?: AbortSignal | undefined;
-  /** Told how many bytes are there, of how many. */
+  /** Called with the number of bytes received and the total size. */
   readonly onProgress?: ((bytes: number, of: number) => void) | undefined;
 }
 
-/** The artifact cannot be read now, or not to that file; the message says what to do. */
+/** The artifact cannot be read at the moment, or cannot be written to the requested file. The message explains what to do. */
 export class ArtifactNotReadableError extends Error {
   override readonly name = "ArtifactNotReadableError";
 }
@@ -48,7 +48,7 @@ export interface ArtifactsDeps {
   readonly random: Random;
 }
 
-/** Tries in a row that bring no byte, after which the last error is the caller's; enough for an agent that has just started. */
+/** The maximum number of consecutive attempts that receive no data. It allows time for an agent that has just started. */
 const maxFruitless = 8;
 
 /** Pauses between tries in milliseconds, doubled from the first to the longest. */
@@ -81,7 +81,7 @@ export function createArtifacts(deps: ArtifactsDeps): Artifacts {
 }
 
 /**
- * The bytes of an artifact, from one of the Pods that have the store. Whoever reads them checks size and digest.
+ * Returns the bytes of an artifact from a Pod that has access to its store. The caller must verify the size and digest.
  * @throws ArtifactNotReadableError, StatusError, TransportError
  */
 export function readArtifact(
@@ -94,7 +94,7 @@ export function readArtifact(
 
 async function refuseExisting({ files }: ArtifactsDeps, path: string, { overwrite }: DownloadOptions): Promise<void> {
   if (overwrite || !(await files.exists(path))) return;
-  throw new ArtifactNotReadableError(`${path} exists; name another file, or overwrite it`);
+  throw new ArtifactNotReadableError(`${path} already exists; choose another file, or overwrite it`);
 }
 
 /** Asks one Pod after the other until everything is there, or nothing comes any more. */
@@ -108,7 +108,7 @@ async function receive(
     const before = download.size;
     try {
       await download.receive((start) => open(deps, entry, start, tries, { signal, onProgress }));
-      if (!download.complete) throw new TransportError("the connection ended before the artifact did");
+      if (!download.complete) throw new TransportError("the connection closed before the download was complete");
     } catch (error) {
       signal?.throwIfAborted();
       fruitless = download.size > before ? 0 : fruitless + 1;
@@ -131,7 +131,7 @@ async function open(
 ): Promise<AsyncIterable<Uint8Array>> {
   const { ref, holder } = entry;
   const path = agentPath(entry);
-  if (path === undefined) throw new ArtifactNotReadableError(`the reference of artifact ${ref.name} leads nowhere`);
+  if (path === undefined) throw new ArtifactNotReadableError(`the reference to artifact ${ref.name} has no valid location`);
   const { readersOf } = await import("./artifact-pods.ts"); // it knows the stores, which krt need not at its start
   const readers = await readersOf({ client, clock }, holder.namespace, ref, signal);
   if ("problem" in readers) throw new ArtifactNotReadableError(readers.problem);

@@ -63,7 +63,7 @@ export class Download {
   async receive(open: OpenBytes): Promise<void> {
     if (this.#size < this.#ref.sizeBytes) {
       for await (const bytes of await open(this.#size)) {
-        if (this.#size + bytes.length > this.#ref.sizeBytes) throw this.#damaged("more bytes came");
+        if (this.#size + bytes.length > this.#ref.sizeBytes) throw this.#damaged("more bytes were received");
         await this.#file.write(bytes, this.#size);
         this.#count(bytes);
       }
@@ -81,7 +81,7 @@ export class Download {
   async verify(): Promise<boolean> {
     const digest = `sha256:${this.#hash.digest("hex")}`;
     if (digest === this.#ref.digest) return true;
-    if (!this.#resumed) throw this.#damaged(`their digest is ${digest}`);
+    if (!this.#resumed) throw this.#damaged(`the received digest is ${digest}`);
     await this.#file.truncate();
     this.#hash = createHash("sha256");
     this.#size = 0;

@@ -24,7 +24,7 @@ export async function forwardPort(
   signal?: AbortSignal,
 ): Promise<Duplex> {
   if (transport.openSocket === undefined) {
-    throw new TransportError("ports of Pods are forwarded over HTTP only; use the address of the API server");
+    throw new TransportError("port forwarding requires an HTTP connection; connect to the URL of the API server");
   }
   const socket = await transport.openSocket({
     path: pathOf(pods, { ...pod, subresource: "portforward" }),

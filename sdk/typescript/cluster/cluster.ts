@@ -16,62 +16,78 @@ import { type ClusterChoice, openConnection, surroundings } from "./connection.t
 import { type CreateOptions, metadataOf } from "./create-options.ts";
 import { createHandle, type Handle } from "./handle.ts";
 
+/** Options for {@link connect}. */
 export interface ConnectOptions extends ClusterChoice {
-  /** Namespace of everything that is created and read; default that of the context. */
+  /** The namespace in which the client creates and reads objects. Default: the namespace of the kubeconfig context. */
   readonly namespace?: string | undefined;
 }
 
-/** A cluster with kruntimes, used with the rights of the kubeconfig's user. */
+/** A client for a cluster that runs kruntimes. Requests use the permissions of the kubeconfig user. */
 export interface Cluster extends AsyncDisposable {
-  /** Address of the API server. */
+  /** The URL of the API server. */
   readonly server: string;
+  /** The namespace in which the client creates and reads objects. */
   readonly namespace: string;
   /**
-   * Creates a Run.
+   * Creates a Run, and returns a handle without waiting for the Run to finish.
    *
-   * @throws StatusError for a refusal: 404 when there is no such Runtime, 422 with the fields that are wrong
+   * @throws StatusError with code 404 if the Runtime does not exist, or with code 422 if fields are invalid
    */
   createRun(spec: RunSpec, options?: CreateOptions): Promise<Handle<Run>>;
-  /** A Run that was created before; nothing is asked yet. */
+  /** Returns a handle for an existing Run. This method does not send a request. */
   run(name: string): Handle<Run>;
   /**
-   * Opens a sandbox on a warm Pod, and waits until it is there. `await using` ends it with the block.
+   * Opens a session, which is a sandbox on a warm Pod, and waits until it is ready. Declare it with `await using` to close it
+   * at the end of the block.
    *
-   * @throws StatusError for a refusal, SessionEndedError when it never opened, SessionOpenTimeoutError
+   * @throws StatusError if the API server rejects the request
+   * @throws SessionEndedError if the session fails to open
+   * @throws SessionOpenTimeoutError if the session is not ready within `openTimeoutMs`
    */
   openSession(options: OpenSessionOptions): Promise<Session>;
-  /** Connects to a session that was opened before. @throws StatusError for a refusal, SessionEndedError */
+  /**
+   * Connects to an existing session.
+   *
+   * @throws StatusError if the API server rejects the request
+   * @throws SessionEndedError if the session has ended
+   */
   session(name: string): Promise<Session>;
   /**
-   * Puts a function in the place of the one of that name, and waits until it takes calls.
+   * Deploys a function, and waits until it accepts calls. An existing function with the same name is replaced.
    *
-   * @throws FunctionNotReadyError when its handler cannot be loaded; StatusError for a refusal
+   * @throws FunctionNotReadyError if the handler cannot be loaded
+   * @throws StatusError if the API server rejects the request
    */
   deployFunction(name: string, spec: RunSpec, signal?: AbortSignal): Promise<void>;
   /**
-   * Calls a function through the gateway of the cluster, with a value or with bytes.
+   * Calls a function through the cluster's gateway. Bytes are sent unchanged, and any other input is sent as JSON.
    *
-   * @returns its answer: JSON as a value, text as text, everything else as bytes; what it yields as an array
-   * @throws StatusError when there is no answer: `reason` is HandlerFailed, CallTimeout, TooManyCalls or another one;
-   * FunctionAnswerError when the handler answered with a status of 400 or more; NoGatewayError
+   * @returns the parsed value for a JSON response, a string for text, an array if the handler yields JSON values, or else bytes
+   * @throws StatusError if the call fails, with a `reason` such as `HandlerFailed`, `CallTimeout` or `TooManyCalls`
+   * @throws FunctionAnswerError if the handler responds with an HTTP status of 400 or higher
+   * @throws NoGatewayError if the cluster has no gateway
    */
   callFunction(name: string, input?: unknown, options?: CallOptions): Promise<unknown>;
-  /** Calls a function that yields, and gives each item when it comes. Whoever stops reading ends the function. */
+  /** Calls a streaming function, and yields each item as it arrives. If you stop iterating, the call is cancelled. */
   streamFunction(name: string, input?: unknown, options?: CallOptions): AsyncGenerator<unknown>;
-  /** Creates a WorkflowRun, of a Workflow (`workflowRef`) or with jobs of its own. @throws StatusError for a refusal */
+  /**
+   * Creates a WorkflowRun, either from a Workflow (`workflowRef`) or with inline jobs.
+   *
+   * @throws StatusError if the API server rejects the request
+   */
   createWorkflowRun(spec: WorkflowRunSpec, options?: CreateOptions): Promise<Handle<WorkflowRun>>;
-  /** A WorkflowRun that was created before; nothing is asked yet. */
+  /** Returns a handle for an existing WorkflowRun. This method does not send a request. */
   workflowRun(name: string): Handle<WorkflowRun>;
-  /** The plain verbs of the API for any kind, e.g. `cluster.of(runtimes).list({ namespace })`. */
+  /** Returns a low-level client for any resource type, for example `cluster.of(runtimes).list({ namespace })`. */
   of<T extends KubeObject>(resource: ResourceType<T>): ResourceClient<T>;
-  /** Ends all connections. A program that does not call it may take some seconds longer to end. */
+  /** Closes all connections. If you do not call this method, your program may take a few seconds longer to exit. */
   close(): Promise<void>;
 }
 
 /**
- * Opens a cluster as kubectl does: `$KUBECONFIG`, `~/.kube/config`, or the service account of a Pod.
+ * Returns a client for a cluster. Like kubectl, it uses `$KUBECONFIG`, `~/.kube/config`, or the Pod's service account.
  *
- * @throws NoClusterError when none of them leads to a cluster
+ * @throws NoClusterError if no cluster is configured
  */
 export async function connect({ namespace, ...choice }: ConnectOptions = {}): Promise<Cluster> {
   const connection = openConnection(choice, surroundings());

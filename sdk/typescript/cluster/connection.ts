@@ -20,34 +20,34 @@ import { apiAccess } from "#process/api-access.ts";
 import { findGateway } from "#sdk/gateway/address.ts";
 import { Gateway } from "#sdk/gateway/gateway.ts";
 
-/** Which cluster. */
+/** Selects a cluster. */
 export interface ClusterChoice {
-  /** Path of a kubeconfig; default the files of `$KUBECONFIG`, then `~/.kube/config`, then the service account of the Pod. */
+  /** The path of a kubeconfig. Default: the files in `$KUBECONFIG`, then `~/.kube/config`, then the Pod's service account. */
   readonly kubeconfig?: string | undefined;
-  /** Context of the kubeconfig; default the current one. */
+  /** The kubeconfig context to use. Default: the current context. */
   readonly context?: string | undefined;
 }
 
-/** A cluster that can be talked to. */
+/** A connection to a cluster. */
 export interface Connection {
   readonly client: Client;
-  /** Address, for messages. */
+  /** The URL of the API server, for messages. */
   readonly server: string;
   /** Namespace of the context. */
   readonly namespace: string;
-  /** The gateway of the cluster, for the same user. @throws NoGatewayError when it has none */
+  /** Returns the cluster's gateway, with the same credentials. @throws NoGatewayError if the cluster has no gateway */
   gateway(): Promise<Gateway>;
   close(): Promise<void>;
 }
 
 /**
- * Nothing that was given leads to a cluster, or not to the one that was asked for.
+ * No cluster is configured, or the requested kubeconfig or context cannot be used.
  *
- * What to do: what {@link advice} says.
+ * What to do: follow the error's {@link advice}.
  */
 export class NoClusterError extends Error {
   override readonly name = "NoClusterError";
-  /** A sentence. */
+  /** A sentence that explains how to fix the configuration. */
   readonly advice: string;
 
   constructor(message: string, advice: string, options?: ErrorOptions) {
@@ -56,23 +56,23 @@ export class NoClusterError extends Error {
   }
 }
 
-/** Where clusters are looked for, and for whom. */
+/** Where to look for a cluster, and how to describe the calling program. */
 export interface ClusterSearchContext {
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Has `.kube/config`. */
+  /** The home directory, which may contain `.kube/config`. */
   readonly home: string;
-  /** Where a Pod has the token of its service account. */
+  /** The directory in which a Pod's service account token is mounted. */
   readonly tokenDirectory: string;
-  /** How the caller writes an option, for advice. */
+  /** Formats the name of an option as the user would write it, for use in advice. */
   option(name: keyof ClusterChoice): string;
   /** Name of the program, which the server's audit log shows. */
   readonly userAgent: string;
   readonly kubeconfigContents?: KubeconfigContents | undefined;
-  /** Told what the server warns of. */
+  /** Called with each warning from the server. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
 
-/** This process and its user. */
+/** Returns the search context of the current process. */
 export const surroundings = (): ClusterSearchContext => ({
   env: process.env,
   home: homedir(),
@@ -82,9 +82,9 @@ export const surroundings = (): ClusterSearchContext => ({
 });
 
 /**
- * Connects as kubectl would. Nothing is sent yet.
+ * Connects as kubectl would, without sending a request.
  *
- * @throws NoClusterError when no kubeconfig leads to a cluster
+ * @throws NoClusterError if no cluster is configured
  */
 export function openConnection(choice: ClusterChoice, around: ClusterSearchContext): Connection {
   const access = accessOf(choice, around);
@@ -120,23 +120,23 @@ function accessOf({ kubeconfig, context }: ClusterChoice, around: ClusterSearchC
     if (error instanceof NoYamlError) {
       throw new NoClusterError(
         error.message,
-        `Correct it, or choose another one with ${around.option("kubeconfig")}.`,
+        `Fix the file, or choose another kubeconfig with ${around.option("kubeconfig")}.`,
         {
           cause: error,
         },
       );
     }
     const message = errorMessage(error);
-    throw new NoClusterError(message, "`kubectl config get-contexts` lists what there is.", { cause: error });
+    throw new NoClusterError(message, "Run `kubectl config get-contexts` to list the available contexts.", { cause: error });
   }
 }
 
-/** What Kubernetes gives to every Pod: the address of its API server, a token, and the namespace of the Pod. */
+/** Uses the API server address, token and namespace that Kubernetes provides to every Pod. */
 function accessInPod({ context }: ClusterChoice, { env, tokenDirectory, option }: ClusterSearchContext): ClusterAccess {
   if (context !== undefined) {
     throw new NoClusterError(
-      `there is no context ${context}: in a Pod without a kubeconfig there is its service account only`,
-      `Leave out ${option("context")}, or pass ${option("kubeconfig")}.`,
+      `context "${context}" not found: this Pod has no kubeconfig, only a service account`,
+      `Omit ${option("context")}, or pass ${option("kubeconfig")}.`,
     );
   }
   const { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT = "443" } = env;
@@ -144,34 +144,34 @@ function accessInPod({ context }: ClusterChoice, { env, tokenDirectory, option }
   return { ...access, namespace: readFileSync(join(tokenDirectory, "namespace"), "utf8").trim() };
 }
 
-/** Names of the contexts of all kubeconfig files that count. */
+/** Returns the context names from all kubeconfig files in use. */
 export function contextNames(file: string | undefined, contents?: KubeconfigContents): readonly string[] {
   return kubeconfigFiles(file, surroundings()).flatMap((one) => {
     try {
       return [...readKubeconfig([one], contents).contexts.keys()];
     } catch {
-      // Completion of a name is no place to complain about a file.
+      // Shell completion must not print errors about a file.
       return [];
     }
   });
 }
 
 /**
- * The kubeconfig files that count; none in a Pod with a service account.
+ * Returns the kubeconfig files to use, or an empty list in a Pod with a service account.
  *
- * @throws NoClusterError when there is none: the library would fall back to localhost:8080 in silence, which is nobody's
+ * @throws NoClusterError if there is neither, instead of silently falling back to localhost:8080
  */
 export function kubeconfigFiles(
   file: string | undefined,
   { env, home, tokenDirectory, option }: ClusterSearchContext,
 ): readonly string[] {
   const named = file === undefined ? [...new Set((env.KUBECONFIG ?? "").split(delimiter).filter(Boolean))] : [file];
-  // Of several files those that are missing are skipped, as kubectl does; with none of them there is nothing to talk to.
+  // Missing files are skipped, as in kubectl, but at least one file must exist.
   const there = named.filter((one) => existsSync(one));
   if (named.length > 0 && there.length === 0) {
     throw new NoClusterError(
-      `there is no kubeconfig ${named.join(", ")}`,
-      `Check ${file === undefined ? "KUBECONFIG" : option("kubeconfig")}; \`krt local status\` shows that of a local cluster.`,
+      `kubeconfig not found: ${named.join(", ")}`,
+      `Check ${file === undefined ? "KUBECONFIG" : option("kubeconfig")}; \`krt local status\` shows the kubeconfig of a local cluster.`,
     );
   }
   if (there.length > 0) return there;

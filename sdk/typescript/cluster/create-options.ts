@@ -1,15 +1,18 @@
 import type { KubeObject, Unnamed } from "#api/meta.ts";
 
+/** Options for creating a Run, a WorkflowRun or a session. */
 export interface CreateOptions {
-  /** Name of the object; by default the server makes one up. */
+  /** The name of the object. By default, the server generates a name. */
   readonly name?: string | undefined;
+  /** Labels to set on the object. */
   readonly labels?: Readonly<Record<string, string>> | undefined;
+  /** Annotations to set on the object. */
   readonly annotations?: Readonly<Record<string, string>> | undefined;
-  /** When it is aborted, what was created is cancelled, as a child process of Node is ended: waiting for it then tells how it ended. */
+  /** Aborting this signal cancels the created object. You can still call `wait()` to get its final status. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Metadata of what is created. @param prefix of the name that the server makes up */
+/** Returns the metadata of a new object. @param prefix the prefix for a generated name */
 export function metadataOf(
   prefix: string,
   { name, labels, annotations }: CreateOptions,

@@ -1,4 +1,4 @@
-/** Waiting for several Runs and WorkflowRuns at once, with everything in the cluster that explains how they stand. */
+/** Waits for several Runs and WorkflowRuns at once, and tracks the related objects that explain their status. */
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -11,7 +11,7 @@ import type { Logger } from "#kube/ports.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
 
-/** What was asked for, in that order. */
+/** The objects to wait for, in the requested order. */
 export interface Executions {
   readonly workflowRuns: readonly WorkflowRun[];
   /** Runs that belong to no workflow. */
@@ -25,7 +25,7 @@ export function isOver({ workflowRuns, runs }: Executions): boolean {
   );
 }
 
-/** Three watches over all namespaces: for a cluster that has little else to do. */
+/** Uses three cluster-wide watches, so it suits only small clusters. */
 export class ExecutionsWatch {
   readonly #awaited: Executions;
   readonly #runs: Informer<Run>;
@@ -45,7 +45,7 @@ export class ExecutionsWatch {
     this.#runtimes = createInformer(deps.client, runtimes, deps);
   }
 
-  /** Tells of each change from now on. Resolves when everything there is has been seen. */
+  /** Calls `onChange` for each later change. Resolves when the caches have synced. */
   async start(onChange: () => void): Promise<void> {
     const note = (old: KubeObject | undefined, next: KubeObject | undefined) => {
       const uid = (next ?? old)?.metadata.uid ?? "";
@@ -68,29 +68,29 @@ export class ExecutionsWatch {
     await Promise.all(this.#informers.map((informer) => informer.stopped()));
   }
 
-  /** What is awaited, as it is now. */
+  /** Returns the latest version of each awaited object. */
   awaited(): Executions {
     return this.#select(() => true);
   }
 
-  /** Whether all of it has ended, or was deleted: that will not change any more, however it stands. */
+  /** Whether every awaited object has finished or was deleted. */
   get isOver(): boolean {
     return isOver(this.#select((uid) => !this.#deleted.has(uid)));
   }
 
-  /** The WorkflowRuns that jobs are: only they have a controller. */
+  /** Returns the child WorkflowRuns that jobs created. Only these have a controller reference. */
   used(): UsedRuns {
     const all = [...this.#workflowRuns.values()];
     const used = all.filter(({ metadata }) => metadata.ownerReferences?.some(({ controller }) => controller === true));
     return new Map(used.map((run) => [run.metadata.name, run]));
   }
 
-  /** The Runs that are there now, children of WorkflowRuns too. */
+  /** Returns the existing Runs, including the children of WorkflowRuns. */
   runs(): Iterable<Run> {
     return this.#runs.values();
   }
 
-  /** Also those that are deleted by now, by UID. */
+  /** All Runs seen so far, including deleted Runs, by UID. */
   get seenRuns(): ReadonlyMap<string, Run> {
     return this.#seenRuns;
   }

@@ -6,66 +6,81 @@ import { type ArtifactEntry, ArtifactNotReadableError, createArtifacts } from "#
 import { systemDownloadFiles } from "#sdk/artifacts/download-files.ts";
 import type { ClientContext } from "#sdk/context.ts";
 
-/** An object of the cluster with the status that it has got. */
+/** A finished Run or WorkflowRun, whose `status` is always set. */
 export type Ended<T extends { status?: unknown }> = T & { readonly status: NonNullable<T["status"]> };
 
+/** Options for {@link Handle.wait}. */
 export interface WaitOptions<T> {
-  /** Ends the waiting, not what is waited for. */
+  /** Aborting this signal stops waiting. It does not cancel the Run or WorkflowRun. */
   readonly signal?: AbortSignal | undefined;
-  /** Called with the object as it is, and after each change. */
+  /** Called with the current object, and again after each change. */
   readonly onChange?: ((object: T) => void) | undefined;
 }
 
+/** Options for {@link Handle.logs}. */
 export interface LogOptions {
-  /** Goes on until the end; default true. Otherwise what is there now. */
+  /** Whether to follow the log until it ends. If false, only the existing lines are returned. Default: true. */
   readonly follow?: boolean | undefined;
-  /** Ends the reading, not what is read about. */
+  /** Aborting this signal stops reading the log. It does not cancel the Run or WorkflowRun. */
   readonly signal?: AbortSignal | undefined;
 }
 
 /** A line of output. */
 export interface OutputItem extends LogItem {
-  /** In the log of a WorkflowRun: the job and the step, and before them the jobs that lead to it. */
+  /** In the log of a WorkflowRun, the path of the step: any enclosing jobs, then the job, then the step. */
   readonly step?: readonly string[];
 }
 
+/** Options for {@link Handle.download}. */
 export interface DownloadArtifactOptions {
-  /** File to write; default: the name of the artifact, in the working directory. */
+  /** The file to write. Default: the name of the artifact, in the working directory. */
   readonly to?: string | undefined;
-  /** Replaces a file that is there; default: it is an error. */
+  /** Whether to replace an existing file. By default, an existing file is an error. */
   readonly overwrite?: boolean | undefined;
+  /** Aborting this signal stops the download. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Something that is executed in the cluster. */
+/** A reference to a Run or WorkflowRun, which you use to wait for it, cancel it, and read its logs and artifacts. */
 export interface Handle<T extends KubeObject & { status?: unknown }> {
+  /** The name of the object. */
   readonly name: string;
+  /** The namespace of the object. */
   readonly namespace: string;
-  /** The object as it is now. @throws StatusError 404 when there is none */
+  /**
+   * Returns the current object.
+   *
+   * @throws StatusError with code 404 if the object does not exist
+   */
   get(): Promise<T>;
   /**
-   * Waits for the end, whatever it is: the phase tells. It goes on over broken connections and servers that restart.
+   * Waits for the object to finish. A failure does not throw, so check `status.phase`. Waiting resumes automatically after a
+   * broken connection or a server restart. If `signal` is aborted, this method throws the signal's reason.
    *
-   * @throws DeletedError when it is deleted; the reason of the signal when that is aborted
+   * @throws DeletedError if the object is deleted
    */
   wait(options?: WaitOptions<T>): Promise<Ended<T>>;
-  /** The output from its beginning. @throws StatusError when there is no (more) log, and why */
+  /**
+   * Yields the log from its first line.
+   *
+   * @throws StatusError if the log is not available
+   */
   logs(options?: LogOptions): AsyncIterable<OutputItem>;
-  /** Asks it to end, and does not wait for that. What has ended stays as it is. */
+  /** Requests cancellation, without waiting for the object to stop. This has no effect on a finished object. */
   cancel(message?: string): Promise<void>;
-  /** What it has stored so far. */
+  /** Lists the artifacts that have been stored so far. */
   artifacts(): Promise<readonly ArtifactEntry[]>;
   /**
-   * Downloads an artifact; the file is there whole, with the right digest, or not at all.
+   * Downloads an artifact. The file appears only after the download is complete and its digest has been verified.
    *
-   * @param name of the artifact, or `JOB/NAME`
+   * @param name the name of the artifact, or `JOB/NAME`
    * @returns the path of the file
    * @throws ArtifactNotReadableError, ArtifactDamagedError, StatusError, TransportError
    */
   download(name: string, options?: DownloadArtifactOptions): Promise<string>;
 }
 
-/** What is special about a kind. */
+/** The operations of a handle that differ between kinds. */
 export interface Executed<T extends KubeObject> {
   readonly resource: ResourceType<T>;
   hasEnded(object: T): boolean;
@@ -75,9 +90,9 @@ export interface Executed<T extends KubeObject> {
 }
 
 /**
- * A handle of an object that is there.
+ * Creates a handle for an existing object.
  *
- * @param signal cancels it when it is aborted; {@link Handle.wait} throws when that fails
+ * @param signal cancels the object when aborted; {@link Handle.wait} throws if the cancellation fails
  */
 export function createHandle<T extends KubeObject & { status?: unknown }>(
   kind: Executed<T>,
@@ -120,7 +135,7 @@ export function createHandle<T extends KubeObject & { status?: unknown }>(
 interface Cancelling {
   /** Rejects when cancelling fails; never resolves. */
   readonly failed: Promise<never>;
-  /** Forgets the signal, which may live much longer. */
+  /** Stops listening to the signal, which may outlive the handle. */
   release(): void;
 }
 
@@ -130,7 +145,7 @@ function cancelOn(signal: AbortSignal, cancel: () => Promise<void>): Cancelling 
   const abort = () => void cancel().catch(reject);
   if (signal.aborted) abort();
   else signal.addEventListener("abort", abort, { once: true });
-  // Told to those who wait; nobody has to.
+  // Only callers of wait() see this error, and there may be none.
   failed.catch(() => {});
   return { failed, release: () => signal.removeEventListener("abort", abort) };
 }
@@ -140,8 +155,8 @@ function pick(entries: readonly ArtifactEntry[], name: string, holder: string): 
   const found = entries.filter((entry, index) => entry.name === name || names[index] === name);
   const [first] = found;
   if (first !== undefined && found.length === 1) return first;
-  const there = names.length === 0 ? "none at all" : names.join(", ");
+  const there = names.length === 0 ? "none" : names.join(", ");
   throw new ArtifactNotReadableError(
-    `${holder} has ${found.length === 0 ? "no artifact" : "several artifacts"} ${name}; it has ${there}`,
+    `${holder} has ${found.length === 0 ? "no artifact" : "several artifacts"} named "${name}"; available artifacts: ${there}`,
   );
 }

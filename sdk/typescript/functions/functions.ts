@@ -1,4 +1,4 @@
-/** What front ends do with functions. */
+/** Operations on functions that the CLI, the SDK and the console share. */
 
 import { framingHeader, framingVersion } from "#api/function-stream.ts";
 import { callIdHeader, callPath } from "#api/gateway-api.ts";
@@ -14,19 +14,21 @@ import type { Gateway } from "#sdk/gateway/gateway.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { answerBody } from "./answer-body.ts";
 
+/** Options for a function call. */
 export interface CallOptions {
-  /** Names the call in logs; by default the gateway makes one up. */
+  /** An ID that identifies the call in logs. By default, the gateway generates one. */
   readonly id?: string | undefined;
-  /** Of the body; default `application/json`. */
+  /** The content type of the request body. Default: `application/json`, or `application/octet-stream` for bytes. */
   readonly contentType?: string | undefined;
-  /** `text/event-stream` turns what a handler yields into server-sent events. */
+  /** The `Accept` header. Use `text/event-stream` to receive the items of a streaming handler as server-sent events. */
   readonly accept?: string | undefined;
+  /** Aborting this signal cancels the call. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What a function has answered. */
+/** The response of a function. */
 export interface CallAnswer {
-  /** HTTP status; 200 unless the handler says otherwise. */
+  /** The HTTP status, which is 200 unless the handler sets it. */
   readonly code: number;
   readonly contentType: string;
   /** The bytes as they come; to be read once. Reading throws a StatusError if the function fails after its first item. */
@@ -35,7 +37,7 @@ export interface CallAnswer {
 
 /**
  * Calls a function.
- * @throws StatusError when there is no answer of the function: its reason tells why, e.g. HandlerFailed, CallTimeout, TooManyCalls
+ * @throws StatusError if the call fails, with a reason such as HandlerFailed, CallTimeout or TooManyCalls
  */
 export async function callFunction(
   gateway: Pick<Gateway, "send">,
@@ -59,7 +61,7 @@ export async function callFunction(
   return { code: answer.code, contentType: String(answer.headers["content-type"] ?? ""), body };
 }
 
-/** Waits until a function takes calls, or has ended. @throws DeletedError */
+/** Waits until a function accepts calls or has ended. @throws DeletedError */
 export async function functionReady(
   name: string,
   { client, namespace, clock, random }: ClientContext,
@@ -72,7 +74,7 @@ export async function functionReady(
   return run;
 }
 
-/** A function ended before it took a call: mostly because its handler cannot be loaded, which the message says. */
+/** A function ended before it became ready, usually because its handler could not be loaded. The message has the details. */
 export class FunctionNotReadyError extends Error {
   override readonly name = "FunctionNotReadyError";
 
@@ -85,21 +87,21 @@ export class FunctionNotReadyError extends Error {
 export const isFunction = ({ spec }: Run): boolean => spec.mode?.function !== undefined;
 
 /**
- * Puts a function in the place of the one of its name, and waits until it takes calls. The one before finishes its calls first; in
- * between nobody answers. It stays when the cluster would refuse the new one.
+ * Deploys a function, and waits until it accepts calls. An existing function with the same name finishes its calls first, and
+ * no calls are served in between. The existing function is kept if the cluster would reject the new one.
  *
- * @returns the Run: it is Ready, or has ended because its handler cannot be loaded
- * @throws StatusError 409 when a Run of that name is no function
+ * @returns the Run, which is Ready, or has ended because its handler cannot be loaded
+ * @throws StatusError 409 if a Run with that name exists and is not a function
  */
 export async function deployFunction(run: New<Run>, place: ClientContext, signal?: AbortSignal): Promise<Run> {
   const { name } = run.metadata;
   const before = await orNothing(place.client.of(runs).get({ name, namespace: place.namespace }));
   if (before !== undefined) {
     if (!isFunction(before)) {
-      throw new StatusError(failure(409, "Conflict", `there is a Run ${name} already, and it is no function`));
+      throw new StatusError(failure(409, "Conflict", `Run "${name}" already exists and is not a function`));
     }
     await createRun(run, place, { dryRun: "All" }).catch((error: unknown) => {
-      // Name and quota are looked at last, and the one before gives both back.
+      // The name and the quota are checked last, and deleting the old function frees both.
       if (!isAlreadyExists(error) && !isOverQuota(error)) throw error;
     });
     await endFunction(before, place, signal);
@@ -108,7 +110,7 @@ export async function deployFunction(run: New<Run>, place: ClientContext, signal
   return functionReady(name, place, signal);
 }
 
-/** Lets a function finish its calls, and deletes it. @throws the reason of the signal; the calls go on then */
+/** Lets a function finish its calls, and deletes it. @throws the signal's reason, in which case the calls continue */
 export async function endFunction(
   { metadata, status }: Run,
   place: ClientContext,

@@ -1,18 +1,19 @@
-/** Calls with values of JavaScript in place of bytes. */
+/** Function calls that send and return JavaScript values instead of bytes. */
 import { types } from "node:util";
 import { charsetOf, encodingOf } from "#api/charset.ts";
 import type { Gateway } from "#sdk/gateway/gateway.ts";
 import { type CallAnswer, type CallOptions, callFunction } from "./functions.ts";
 
-/** The function itself answered with an HTTP status of 400 or more. */
+/** The function's handler responded with an HTTP status of 400 or higher. */
 export class FunctionAnswerError extends Error {
   override readonly name = "FunctionAnswerError";
+  /** The HTTP status of the response. */
   readonly code: number;
-  /** What it answered. */
+  /** The decoded body of the response. */
   readonly answer: unknown;
 
   constructor(name: string, code: number, answer: unknown) {
-    super(`function ${name} answered ${code}: ${typeof answer === "string" ? answer : JSON.stringify(answer)}`);
+    super(`function ${name} returned HTTP ${code}: ${typeof answer === "string" ? answer : JSON.stringify(answer)}`);
     this.code = code;
     this.answer = answer;
   }
@@ -58,10 +59,10 @@ interface Target {
 }
 
 /**
- * Calls a function with a value, or with bytes as they are.
+ * Calls a function. Bytes are sent unchanged, and any other input is sent as JSON.
  *
- * @returns its answer: JSON as a value, text as text, everything else as bytes; what it yields as an array
- * @throws StatusError when it has no answer (reasons HandlerFailed, CallTimeout, TooManyCalls and others), FunctionAnswerError
+ * @returns the parsed value for JSON, a string for text, an array for yielded values, or else bytes
+ * @throws StatusError if the call fails (HandlerFailed, CallTimeout, TooManyCalls and others), FunctionAnswerError
  */
 export async function callWithValue(
   gateway: Pick<Gateway, "send">,
@@ -73,10 +74,10 @@ export async function callWithValue(
 }
 
 /**
- * Calls a function that yields, and gives each item when it comes; bytes and text come in pieces of any size, and a value that is
- * returned as the only item. Whoever stops reading ends the function.
+ * Calls a streaming function, and yields each item as it arrives. Bytes and text arrive in chunks of any size, and a returned
+ * value is the only item. If the caller stops iterating, the call is cancelled.
  *
- * @throws as {@link callWithValue} does
+ * @throws the same errors as {@link callWithValue}
  */
 export async function* streamValues(
   gateway: Pick<Gateway, "send">,

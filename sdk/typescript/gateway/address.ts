@@ -4,29 +4,30 @@ import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";
 import { systemCas } from "./gateway.ts";
 
-/** Where a gateway is, and what its certificate is checked against. */
+/** The URL of a gateway, and the CA that verifies its certificate. */
 export interface GatewayAddress {
+  /** The URL of the gateway, such as `https://gateway.example.com`. */
   readonly url: string;
-  /** PEM of the authorities that are trusted; default those of Node. */
+  /** The CA certificates to trust, in PEM format. Default: the CAs that Node.js trusts. */
   readonly ca?: string | undefined;
 }
 
 /**
- * The cluster has no gateway, or nobody has told where.
+ * The cluster has no gateway, or has not published its address.
  *
- * What to do: have it installed (chart value `gateway.enabled`), or name its address.
+ * What to do: set the Helm value `gateway.enabled`, or pass the gateway's URL to `connectGateway()`.
  */
 export class NoGatewayError extends Error {
   override readonly name = "NoGatewayError";
 }
 
-/** The address that the cluster tells. @throws NoGatewayError */
+/** Returns the gateway address that the cluster publishes. @throws NoGatewayError */
 export async function findGateway(client: Client): Promise<GatewayAddress> {
   const found = await orNothing(client.of(configMaps).get(gatewayAddress));
   const { url, "ca.crt": ca, trustSystemCAs } = found?.data ?? {};
   if (url !== undefined) return { url, ca: ca && trustSystemCAs === "true" ? `${ca}\n${systemCas()}` : ca };
   const { namespace, name } = gatewayAddress;
   throw new NoGatewayError(
-    `the cluster has no Runtime Gateway: there is no ConfigMap ${name} in namespace ${namespace} that tells its address`,
+    `the cluster has no Runtime Gateway: no address was found in ConfigMap ${name} in namespace ${namespace}`,
   );
 }

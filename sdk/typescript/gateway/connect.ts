@@ -18,10 +18,11 @@ import type { GatewayAddress } from "./address.ts";
 import { Gateway } from "./gateway.ts";
 import { TaskApi } from "./task-api.ts";
 
+/** Options for {@link connectGateway}. */
 export interface GatewayOptions extends GatewayAddress {
-  /** A token of the cluster; a function is asked before each request, for tokens that are renewed. */
+  /** A bearer token for the cluster. To use tokens that expire, pass a function, which is called before each request. */
   readonly token: string | (() => string | Promise<string>);
-  /** Default `default`. */
+  /** The namespace of the tasks, sessions and functions. Default: `default`. */
   readonly namespace?: string | undefined;
   /**
    * How long to retry after a 429, a 5xx or a broken connection, in milliseconds. The default is 2 minutes, and 0 turns retries off.
@@ -30,18 +31,32 @@ export interface GatewayOptions extends GatewayAddress {
   readonly retryTimeoutMs?: number | undefined;
 }
 
-/** A cluster as its gateway shows it. Every refusal is a StatusError. Logs come from the API server: `connect()` has them. */
+/**
+ * A client that uses only the Runtime Gateway. If the gateway rejects a request, the client throws a StatusError. The gateway
+ * does not serve logs; use `connect()` to read them.
+ */
 export interface GatewayClient extends Pick<Cluster, "callFunction" | "streamFunction" | "close">, AsyncDisposable {
   /**
-   * Runs a task to its end, however it ends.
-   * @param options what comes again with the same `key` runs once; `signal` cancels the task
+   * Runs a task and waits for it to finish. A task that fails does not throw, so check its `phase`.
+   *
+   * @param options `key` is an idempotency key, so a task that you submit again with the same key runs only once. Aborting
+   * `signal` cancels the task.
    */
   runTask(spec: RunSpec, options?: { readonly key?: string; readonly signal?: AbortSignal }): Promise<Task>;
-  /** Waits for the end of a task, or of a session that was closed. */
+  /** Waits for a task, or a session that you have closed, to finish. */
   wait(name: string, signal?: AbortSignal): Promise<Task>;
-  /** Downloads an artifact in place of the file, which is there whole or not at all. @throws ArtifactDamagedError */
+  /**
+   * Downloads an artifact to `path`, replacing any existing file. The file appears only after the download is verified.
+   *
+   * @throws ArtifactDamagedError if the size or digest does not match
+   */
   download(task: Task, artifact: string, path: string): Promise<void>;
-  /** Opens a sandbox on a warm Pod. @throws SessionEndedError when it never opened, SessionOpenTimeoutError */
+  /**
+   * Opens a session, which is a sandbox on a warm Pod, and waits until it is ready.
+   *
+   * @throws SessionEndedError if the session fails to open
+   * @throws SessionOpenTimeoutError if the session is not ready within `openTimeoutMs`
+   */
   openSession(
     options: Omit<OpenSessionOptions, "name" | "labels" | "annotations">,
   ): Promise<Sandbox & { readonly name: string }>;
@@ -51,7 +66,10 @@ const isOpen = ({ phase }: Task) => phase === "Ready" || phase === "Finalizing";
 const whyEnded = ({ name, phase, reason, message }: Task) =>
   `session ${name} is ${[phase, reason, message].filter(Boolean).join(": ")}`;
 
-/** Opens a cluster by the address of its Runtime Gateway and a token, for programs without a kubeconfig. Nothing is sent yet. */
+/**
+ * Returns a client for the Runtime Gateway at a URL. Use it in programs that have a token but no kubeconfig. This function does
+ * not send a request.
+ */
 export function connectGateway(options: GatewayOptions): GatewayClient {
   const { token, namespace = "default", retryTimeoutMs = 120_000, ...place } = options;
   if (!(retryTimeoutMs >= 0)) throw new RangeError(`retryTimeoutMs must be 0 or more, but it is ${retryTimeoutMs}`);

@@ -22,14 +22,14 @@ export interface GatewayRequest {
 export interface GatewayAnswer {
   readonly code: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
-  /** Comes in pieces; to be read once. */
+  /** The body, which can be read only once. */
   readonly body: AsyncIterable<Uint8Array>;
 }
 
 /** The PEM of the CAs that Node.js trusts by default. Versions before 22.15 can list only the bundled ones. */
 export const systemCas = (): string => (tls.getCACertificates?.() ?? tls.rootCertificates).join("\n");
 
-/** Sends requests in the name of a user of the cluster. */
+/** Sends requests with a cluster user's credentials. */
 export class Gateway {
   readonly #credentials: (renew: boolean) => Promise<Credentials>;
   readonly #clock: Clock;
@@ -71,11 +71,11 @@ export class Gateway {
   }
 
   /**
-   * @returns an answer whose body has to be read
-   * @throws StatusError when the platform or a proxy refuses; TransportError when there is no answer
+   * @returns a response whose body the caller must read
+   * @throws StatusError if the gateway or a proxy rejects the request; TransportError if there is no response
    */
   send(request: GatewayRequest): Promise<GatewayAnswer> {
-    // Nothing was done for a caller who is not known, so it may be sent again.
+    // An unauthenticated request has no effect, so it is safe to retry with renewed credentials.
     return this.#send(request, false).catch((error: unknown) =>
       error instanceof StatusError && error.code === 401 ? this.#send(request, true) : Promise.reject(error),
     );
@@ -97,9 +97,9 @@ export class Gateway {
       });
     } catch (error) {
       signal?.throwIfAborted();
-      throw new TransportError(`the gateway at ${this.url} does not answer`, { cause: error });
+      throw new TransportError(`could not reach the gateway at ${this.url}`, { cause: error });
     }
-    // A function may answer with any code. What lacks the name of a call comes from the gateway, or from a proxy before it.
+    // A function may respond with any status. A response without a call ID comes from the gateway or a proxy.
     const isAnswer = answer.statusCode < 300 || answer.headers[callIdHeader] !== undefined;
     if (isAnswer && answer.headers[failureHeader] === undefined)
       return { code: answer.statusCode, headers: answer.headers, body: answer.body };

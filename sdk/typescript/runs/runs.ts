@@ -1,4 +1,4 @@
-/** What front ends do with Runs. */
+/** Operations on Runs that the CLI, the SDK and the console share. */
 
 import type { Run } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -10,30 +10,30 @@ import { isNotFound } from "#kube/transport.ts";
 import { type WatchObjectOptions, watchObject } from "#kube/watch-object.ts";
 import type { ClientContext } from "#sdk/context.ts";
 
-/** Whether a Run has ended, however it did. */
+/** Whether a Run has finished, successfully or not. */
 export const hasEnded = ({ status }: Run): boolean => isTerminal(status?.phase);
 
-/** @throws StatusError 404 about the Runtime when there is none of that name: what needs it would only wait for it */
+/** @throws StatusError 404 if the Runtime does not exist, because a Run would wait for it indefinitely */
 export async function requireRuntime(name: string, { client, namespace }: Pick<ClientContext, "client" | "namespace">) {
   try {
     await client.of(runtimes).get({ name, namespace });
   } catch (error) {
-    // Who may not look at Runtimes may still use them.
+    // A user may run code on a Runtime without permission to read it.
     if (isNotFound(error)) throw error;
   }
 }
 
-/** Resolves when a Runtime has a ready Pod or wants none, or the signal is aborted. */
+/** Resolves when a Runtime has a ready Pod or zero replicas, or when the signal is aborted. */
 export async function waitForRuntime(name: string, place: ClientContext, signal: AbortSignal): Promise<void> {
   const until = ({ spec, status }: Runtime) => spec.replicas === 0 || (status?.readyReplicas ?? 0) > 0;
   await watchObject(runtimes, { name, namespace: place.namespace }, { until, signal }, place);
 }
 
 /**
- * Waits for the end of a Run, whatever it is.
+ * Waits for a Run to finish, successfully or not.
  *
- * @returns undefined when the signal was aborted before
- * @throws DeletedError when it is deleted
+ * @returns undefined if the signal was aborted first
+ * @throws DeletedError if the Run is deleted
  */
 export function waitForRun(
   name: string,
@@ -44,9 +44,9 @@ export function waitForRun(
 }
 
 /**
- * Creates a Run in the namespace of the place. A field that the API does not know is an error.
+ * Creates a Run in the context's namespace. Unknown fields are rejected.
  *
- * @throws StatusError 404 about the Runtime when there is none of that name: the Run would only wait for it
+ * @throws StatusError 404 if the Runtime does not exist, because the Run would wait for it indefinitely
  */
 export async function createRun(
   run: Unnamed<Run>,
@@ -60,10 +60,10 @@ export async function createRun(
 }
 
 /**
- * Asks a Run to end.
+ * Requests cancellation of a Run.
  *
- * @param message why, for people
- * @returns the Run; one that had ended is left as it is
+ * @param message a human-readable reason
+ * @returns the Run, which is unchanged if it had already finished
  */
 export async function cancelRun(
   name: string,
@@ -77,7 +77,7 @@ export async function cancelRun(
   return client.of(runs).patch(ref, { spec: { termination } });
 }
 
-/** Asks a session or function to end after what it has accepted. @returns the Run; one that ends already is left as it is */
+/** Drains a session or function. @returns the Run, which is unchanged if it is already terminating */
 export async function drainRun(
   name: string,
   { client, namespace }: Pick<ClientContext, "client" | "namespace">,

@@ -165,7 +165,7 @@ export class ConnectedSession implements Sandbox {
   #command(operation: RemoteOperation): SessionCommand {
     const { id, input } = operation;
     const result = operation.result.then(({ exitCode, signal, message }) => {
-      if (exitCode === undefined) throw new OperationFailedError("Conflict", `${id} is no command`);
+      if (exitCode === undefined) throw new OperationFailedError("Conflict", `operation ${id} is not a command`);
       return { exitCode, ...(signal !== undefined && { signal }), ...(message !== undefined && { message }) };
     });
     result.catch(() => {}); // told to those who ask

@@ -106,7 +106,7 @@ export class SessionConnection {
 
   /** Leaves; what runs there goes on. */
   close(): void {
-    this.#end(new SessionEndedError("the connection to the session was closed here"));
+    this.#end(new SessionEndedError("this client has closed its connection to the session"));
     this.#socket?.close();
   }
 

@@ -2,17 +2,20 @@ import type { SessionFailure } from "#api/session-api.ts";
 
 /** The output of a command up to the moment at which it failed. `exec` sets it on its errors; otherwise both strings are empty. */
 abstract class SessionError extends Error {
+  /** The standard output of the command before it failed. Only `exec` sets it. */
   readonly stdout: string = "";
+  /** The standard error of the command before it failed. Only `exec` sets it. */
   readonly stderr: string = "";
 }
 
 /**
- * An operation of a session failed. The session is still open.
+ * An operation in a session failed. The session is still open.
  *
- * What to do: decide by `reason`. You can retry after `QueueFull`. After `Lost`, the operation may have taken effect.
+ * What to do: check `reason`. You can retry after `QueueFull`. After `Lost`, the operation may have taken effect.
  */
 export class OperationFailedError extends SessionError {
   override readonly name = "OperationFailedError";
+  /** A machine-readable reason, such as `TimedOut`. */
   readonly reason: SessionFailure;
 
   constructor(reason: SessionFailure, message: string) {
@@ -33,7 +36,7 @@ export class SessionEndedError extends SessionError {
 /**
  * The session was not ready within `openTimeoutMs`, and was cancelled.
  *
- * What to do: decide by `reason`. After `InsufficientCapacity`, close other sessions or add replicas to the Runtime.
+ * What to do: check `reason`. After `InsufficientCapacity`, close other sessions or add replicas to the Runtime.
  */
 export class SessionOpenTimeoutError extends SessionEndedError {
   override readonly name = "SessionOpenTimeoutError";

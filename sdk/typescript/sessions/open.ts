@@ -9,21 +9,23 @@ import { cancelRun, createRun } from "#sdk/runs/runs.ts";
 import { checkOpeningOptions, finishOpening, type NewSession, type OpeningOptions } from "./opening.ts";
 import { joinSession, type Session, whenReady } from "./session.ts";
 
+/** Options for opening a session. */
 export interface OpenSessionOptions extends CreateOptions, OpeningOptions {
+  /** The name of the Runtime on which the session runs. */
   readonly runtime: string;
-  /** Variables of all its commands. */
+  /** Environment variables for all commands in the session. */
   readonly env?: Readonly<Record<string, string>> | undefined;
-  /** Commands that run at a time; default 1, the others wait for their turn. */
+  /** How many commands can run at the same time. Additional commands are queued. Default: 1. */
   readonly parallelism?: number | undefined;
-  /** It ends when nothing was asked of it for so long, in seconds. Default: never. */
+  /** Ends the session after this many seconds without an operation. Default: no limit. */
   readonly idleTimeoutSeconds?: number | undefined;
-  /** It ends when nobody was connected for so long, in seconds. Default: never. */
+  /** Ends the session after this many seconds without a connected client. Default: no limit. */
   readonly leaseTimeoutSeconds?: number | undefined;
-  /** Longest time of the whole session in milliseconds. */
+  /** The maximum lifetime of the session, in milliseconds. */
   readonly timeoutMs?: number | undefined;
-  /** `Pod`: on a fresh Pod of its own, which is thrown away after it. */
+  /** Set this to `Pod` to run the session on a dedicated Pod, which is deleted when the session ends. */
   readonly isolation?: "Pod" | undefined;
-  /** Anything else that a Run may say. */
+  /** Additional fields for the spec of the session's Run. */
   readonly spec?: Partial<RunSpec> | undefined;
 }
 
@@ -48,7 +50,7 @@ export function sessionRun(options: OpenSessionOptions): Unnamed<Run> {
   };
 }
 
-/** Creates a session, waits until it is Ready and connects. Where that fails, nothing is left of it. */
+/** Creates a session, waits until it is Ready, and connects to it. If that fails, the session is cancelled. */
 export async function openSession(options: OpenSessionOptions, place: ClientContext): Promise<Session> {
   checkOpeningOptions(options);
   const { name } = (await createRun(sessionRun(options), place)).metadata;

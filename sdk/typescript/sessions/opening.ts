@@ -5,9 +5,11 @@ import { SessionOpenTimeoutError } from "./errors.ts";
 
 /** Why a session is not ready yet, as the status of its Run reports it. */
 export interface SessionWaiting {
+  /** The name of the session. */
   readonly name: string;
-  /** For example `InsufficientCapacity`. */
+  /** A machine-readable reason, such as `InsufficientCapacity`. */
   readonly reason: string;
+  /** A human-readable explanation. */
   readonly message: string;
 }
 

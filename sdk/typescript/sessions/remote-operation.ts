@@ -3,14 +3,20 @@ import { unreadOutputToDiscard } from "#api/session-output.ts";
 import { OperationFailedError } from "./errors.ts";
 import { RemoteInput } from "./remote-input.ts";
 
+/** A chunk of a command's output. */
 export interface OutputPiece {
+  /** The stream that the command wrote to. */
   readonly stream: "stdout" | "stderr";
+  /** The bytes of the chunk. */
   readonly data: Buffer;
   /** Output before this piece is missing: another client read it, or it came from a background command that nobody read. */
   readonly afterGap?: true;
 }
 
-/** The server keeps output until it is acknowledged, and holds up the program: told after so many bytes or pieces. */
+/**
+ * The server buffers output until it is acknowledged, and blocks the program meanwhile. The client acknowledges after this many
+ * bytes or chunks.
+ */
 const acknowledgeBytes = 64 * 1024;
 const acknowledgePieces = 16;
 
@@ -96,7 +102,7 @@ export class RemoteOperation {
       case "taken":
         if (!this.input.taken(message.offset)) {
           this.abandon(
-            new OperationFailedError("Lost", "what was sent is lost, because the agent of the Pod restarted"),
+            new OperationFailedError("Lost", "the operation was lost because the Pod's agent restarted"),
           );
         }
         return;

@@ -1,108 +1,131 @@
 import type { OperationInfo, SessionFile, TerminalSize } from "#api/session-api.ts";
 import type { OutputPiece } from "./remote-operation.ts";
 
-/** Bytes, text, or a stream of bytes that is sent as fast as it is taken. */
+/** A string, bytes, or a stream of bytes. A stream is read only as fast as the session accepts it. */
 export type Content = string | Uint8Array | AsyncIterable<Uint8Array>;
 
+/** Options for {@link Sandbox.exec}. */
 export interface CommandOptions {
-  /** A path inside the session, such as `src` or `~/project`. The default is the working directory of the session. */
+  /** The directory in which the command runs, such as `src` or `~/project`. Default: the session's working directory. */
   readonly directory?: string | undefined;
-  /** Variables on top of those of the session. */
+  /** Environment variables to add to the session's variables. */
   readonly env?: Readonly<Record<string, string>> | undefined;
-  /** Standard input; default none. */
+  /** The standard input of the command. Default: no input. */
   readonly input?: Content | undefined;
   /** The shell that runs a command string, such as `sh` or `/bin/zsh`. Default: bash if the image has it, and `sh` otherwise. */
   readonly shell?: string | undefined;
   /** Timeout in milliseconds, including the time in the queue. Default: the session's `operationTimeout`. */
   readonly timeoutMs?: number | undefined;
-  /** Ends the command when it is aborted. */
+  /** Aborting this signal cancels the command. */
   readonly signal?: AbortSignal | undefined;
-  /** Idempotency key: whatever is sent again under it runs once. 1 to 128 of `A-Z a-z 0-9 _ . -`; default a new one. */
+  /**
+   * An idempotency key. If you send a command again with the same ID, it runs only once. Use 1 to 128 characters from `A-Z a-z
+   * 0-9 _ . -`. Default: a new ID.
+   */
   readonly id?: string | undefined;
 }
 
+/** Options for {@link Sandbox.spawn}. */
 export interface SpawnOptions extends Omit<CommandOptions, "input"> {
-  /** True when {@link SessionCommand.write} is going to be used. */
+  /** Set this to true to send standard input with {@link SessionCommand.write}. */
   readonly input?: boolean | undefined;
-  /** Runs it on a terminal of that size. */
+  /** Runs the command in a terminal of this size. */
   readonly terminal?: TerminalSize | undefined;
   /**
-   * For servers and other long-running commands: it starts at once, does not block other commands, and has no default timeout. You
-   * need not read its output. It ends with the session.
+   * Set this for servers and other long-running commands. A background command starts immediately, does not block other
+   * commands, and has no default timeout. You do not need to read its output. It stops when the session ends.
    */
   readonly background?: boolean | undefined;
 }
 
-/** How a command ended: also when it failed. */
+/** The result of a command, whether it succeeded or failed. */
 export interface CommandResult {
-  /** 128 and the number of the signal where one ended it. */
+  /** The exit code. If a signal ended the command, this is 128 plus the signal number. */
   readonly exitCode: number;
+  /** The signal that ended the command, such as `SIGKILL`. */
   readonly signal?: string;
-  /** For people: that memory ran out, for example. */
+  /** A human-readable explanation, for example that the command ran out of memory. */
   readonly message?: string;
 }
 
-/** A command that runs. */
+/** A running command in a session. */
 export interface SessionCommand {
+  /** The ID of the command, which another client can pass to {@link Sandbox.attach}. */
   readonly id: string;
   /** Resolves to true once the command is running, or to false if it never started; `result` then has the reason. */
   readonly started: Promise<boolean>;
-  /** What it prints while it prints it. To be read once, and to the end: who reads slowly slows it down. */
+  /** The live output of the command. Iterate over it once, to the end. Reading slowly slows down the command. */
   readonly output: AsyncIterable<OutputPiece>;
-  /** @throws OperationFailedError when it did not come to an end of its own, SessionEndedError */
+  /**
+   * Resolves when the command exits.
+   *
+   * @throws OperationFailedError if the command was cancelled, timed out or was otherwise interrupted
+   * @throws SessionEndedError if the session has ended
+   */
   readonly result: Promise<CommandResult>;
-  /** Resolves when the command has taken it. */
+  /** Writes to the command's standard input. Resolves when the data has been accepted. */
   write(data: string | Uint8Array): Promise<void>;
-  /** Nothing more is written. */
+  /** Closes the command's standard input. */
   end(): Promise<void>;
+  /** Changes the size of the command's terminal. */
   resize(size: TerminalSize): void;
-  /** Ends it: SIGTERM, and SIGKILL after two seconds. */
+  /** Stops the command with SIGTERM, followed by SIGKILL after two seconds. */
   cancel(): void;
 }
 
-/** A sandbox that stays: commands one after the other, with files that stay between them. */
+/** A sandbox in which you run commands, and whose files persist between commands. */
 export interface Sandbox extends AsyncDisposable {
   /**
-   * Runs a command to its end.
+   * Runs a command and waits for it to exit. A non-zero exit code is not an error.
    *
    * @param command an argument list, or a string for the shell
-   * @throws OperationFailedError when it was cancelled, timed out or did not fit in the queue. The error has the output so far in
-   * `stdout` and `stderr`. A non-zero exit code is not an error.
+   * @throws OperationFailedError if the command was cancelled, timed out, or was rejected because the queue is full. The error
+   * has the output so far in `stdout` and `stderr`.
    */
   exec(
     command: string | readonly string[],
     options?: CommandOptions,
   ): Promise<CommandResult & { readonly stdout: string; readonly stderr: string }>;
-  /** Starts a command whose streams are used while it runs. */
+  /** Starts a command and returns immediately, so that you can stream its input and output. */
   spawn(command: string | readonly string[], options?: SpawnOptions): SessionCommand;
-  /** Goes on with a command that another client has begun. */
+  /** Attaches to a command that another client started. */
   attach(id: string): SessionCommand;
-  /** What the session does now. */
+  /** Lists the session's current operations. */
   operations(): Promise<readonly OperationInfo[]>;
-  /** @throws OperationFailedError `NotFound` */
+  /**
+   * Returns the contents of a file.
+   *
+   * @throws OperationFailedError with the reason `NotFound` if the file does not exist
+   */
   readFile(path: string): Promise<Buffer>;
-  /** The same in pieces. */
+  /** Reads a file, or a byte range of it, as a stream of chunks. */
   readStream(path: string, range?: { readonly offset?: number; readonly length?: number }): AsyncIterable<Buffer>;
-  /** Writes a file atomically and creates its directories. An existing file keeps its mode, and a link is followed. */
+  /**
+   * Writes a file atomically, and creates its parent directories. An existing file keeps its mode, and symbolic links are
+   * followed.
+   */
   writeFile(
     path: string,
     content: Content,
     options?: { readonly mode?: number; readonly append?: boolean },
   ): Promise<void>;
-  /** Files of a directory in the order of their names. */
+  /** Lists the entries of a directory, sorted by name. */
   listFiles(path?: string): AsyncIterable<SessionFile>;
+  /** Creates a directory. */
   makeDirectory(path: string): Promise<void>;
-  /** Removes a file, or a directory with all that is in it. */
+  /** Removes a file, or a directory and all of its contents. */
   remove(path: string): Promise<void>;
+  /** Renames or moves a file or directory. */
   rename(from: string, to: string): Promise<void>;
+  /** Copies a file or directory. */
   copy(from: string, to: string): Promise<void>;
-  /** Unpacks a tar archive, compressed with gzip or not, into a directory. */
+  /** Extracts a tar archive, plain or compressed with gzip, into a directory. */
   extract(archive: Content, path?: string): Promise<void>;
-  /** Leaves the session open for others, and for later. */
+  /** Closes this client's connection. The session stays open, so you or another client can connect to it later. */
   disconnect(): void;
   /**
-   * Ends the session: what this client runs there is cancelled, what others run is finished, then its artifacts are stored. Does not
-   * wait for that: `session.run.wait()` does.
+   * Ends the session. This client's commands are cancelled, other clients' commands finish, and then the session stores its
+   * artifacts. This method does not wait for those steps; to wait, call `session.run.wait()`.
    */
   close(): Promise<void>;
 }

@@ -13,13 +13,13 @@ import { SessionEndedError } from "./errors.ts";
 import type { SessionStatus } from "./opening.ts";
 import type { Sandbox } from "./sandbox.ts";
 
-/** A session that is reached through the API server. */
+/** A session that you access through the API server. */
 export interface Session extends Sandbox {
-  /** Its Run: how it stands, its end, and the artifacts that it left. */
+  /** A handle for the session's Run. Use it to read the status, wait for the session to end, and download artifacts. */
   readonly run: Handle<Run>;
 }
 
-/** Waits until a session takes connections. @throws SessionEndedError when it never will */
+/** Waits until a session accepts connections. @throws SessionEndedError if it never will */
 export async function whenReady(
   name: string,
   place: ClientContext,
@@ -46,7 +46,7 @@ function whyEnded({ metadata, status }: Run): string {
   return `session ${metadata.name} is ${[phase, reason, message].filter(Boolean).join(": ")}`;
 }
 
-/** Connects to a session that is Ready. @throws StatusError for a refusal, SessionEndedError */
+/** Connects to a session that is Ready. @throws StatusError if the request is rejected, SessionEndedError */
 export async function joinSession(run: Handle<Run>, place: ClientContext, signal?: AbortSignal): Promise<Session> {
   const { clock, random } = place;
   const line = new SessionConnection({
@@ -54,7 +54,7 @@ export async function joinSession(run: Handle<Run>, place: ClientContext, signal
     random,
     open(signal) {
       const { transport } = place.client;
-      if (transport.openSocket === undefined) throw new TypeError("this transport opens no sockets");
+      if (transport.openSocket === undefined) throw new TypeError("this transport does not support WebSockets");
       return transport.openSocket({
         path: sessionPath(place.namespace, run.name),
         protocols: [sessionProtocol],
@@ -67,10 +67,10 @@ export async function joinSession(run: Handle<Run>, place: ClientContext, signal
     },
   });
   await line.whenConnected(signal).catch((error: unknown) => {
-    // Of a group that nobody serves the API server says no more than that it was not found.
+    // For an API group that is not served, the API server returns a 404 without an object name.
     if (!isNotFound(error) || error.status.details?.name !== undefined) throw error;
     throw new SessionEndedError(
-      "the cluster does not serve the Session API; install its chart with runExtensionAPI.enabled=true",
+      "the cluster does not serve the Session API; install the Helm chart with runExtensionAPI.enabled=true",
     );
   });
   return Object.assign(new ConnectedSession(line, random, () => drainRun(run.name, place)), { run });

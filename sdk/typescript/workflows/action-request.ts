@@ -1,4 +1,4 @@
-/** How front ends ask for something of a WorkflowRun and hear what became of it; with the identity of whoever asks. */
+/** Creates a WorkflowAction with the caller's identity, and waits for its result. */
 
 import type { Cause } from "#api/causes.ts";
 import type { WorkflowAction, WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
@@ -15,7 +15,7 @@ import type { ActionFailureReason } from "#machines/workflow-action.ts";
 import { userOf } from "../cluster/user.ts";
 import type { ClientContext } from "../context.ts";
 
-/** What an answer means for whoever asked, with the status of HTTP that says the same. */
+/** The error codes of an action, with their HTTP statuses. */
 export const actionErrorStatus = {
   InvalidArgument: 400,
   PermissionDenied: 403,
@@ -41,18 +41,19 @@ const codes: Readonly<Record<ActionFailureReason, ActionErrorCode>> = {
 };
 
 /**
- * The action was refused, or it is not known what became of it.
+ * An action on a WorkflowRun was rejected, or its result is unknown.
  *
- * What to do: tell the message; `action` names the WorkflowAction, which can be looked at later.
+ * What to do: show the message. You can inspect the WorkflowAction that `action` names later.
  */
 export class ActionError extends Error {
   override readonly name = "ActionError";
+  /** The category of the error, such as `NotFound` or `FailedPrecondition`. */
   readonly code: ActionErrorCode;
-  /** Reason of the refusal; absent where nobody has answered. */
+  /** Why the controller rejected the action. Undefined if the action has no result. */
   readonly reason: string | undefined;
-  /** Name of the WorkflowAction; absent when none was created. */
+  /** The name of the WorkflowAction. Undefined if none was created. */
   readonly action: string | undefined;
-  /** What the refusal is about. */
+  /** Machine-readable details of the rejection. */
   readonly causes: Cause[];
 
   constructor(
@@ -77,17 +78,17 @@ export interface ActionRequest {
 }
 
 export interface RequestOptions {
-  /** How long the answer is waited for, in milliseconds; default 30,000. */
+  /** How long to wait for the result, in milliseconds. Default: 30,000. */
   readonly timeoutMs?: number;
-  /** Default true. Without waiting nothing but the right to create is needed. */
+  /** Whether to wait for the result. Without waiting, the caller needs only the create permission. Default: true. */
   readonly wait?: boolean;
-  /** The caller does not want to know any more; `AbortSignal.timeout` is a deadline of its own, and reported as that. */
+  /** Aborting this signal stops waiting. An `AbortSignal.timeout` is reported as the caller's deadline. */
   readonly signal?: AbortSignal;
 }
 
 export interface Performed {
   readonly action: WorkflowAction;
-  /** The run after the action; absent without waiting, and where it may not be read. */
+  /** The run after the action. Undefined if the caller did not wait or may not read the run. */
   readonly run?: WorkflowRun;
 }
 
@@ -190,17 +191,17 @@ async function answered(
     if (action !== undefined) return action;
     // The caller's own deadline is the caller's business: it is not told of ours.
     if (caller?.aborted) throw abandoned(name, caller.reason);
-    const message = `WorkflowAction ${name} was accepted and not answered within ${timeoutMs / 1000} s; it may still be`;
+    const message = `WorkflowAction ${name} was accepted but not processed within ${timeoutMs / 1000} s; it may still take effect`;
     throw new ActionError("DeadlineExceeded", message, { action: name });
   } catch (error) {
     if (error instanceof DeletedError || isNotFound(error)) {
-      throw new ActionError("NotFound", `WorkflowAction ${name} was deleted before it was answered`, {
+      throw new ActionError("NotFound", `WorkflowAction ${name} was deleted before it was processed`, {
         action: name,
         cause: error,
       });
     }
     if (error instanceof StatusError && error.code === 403) {
-      const message = `WorkflowAction ${name} was created, and you may not see what becomes of it`;
+      const message = `WorkflowAction ${name} was created, but you do not have permission to read its result`;
       throw new ActionError("PermissionDenied", message, { action: name, cause: error });
     }
     throw error;
@@ -213,10 +214,10 @@ async function answered(
 function abandoned(action: string, why: unknown): ActionError {
   const isLate = why instanceof DOMException && why.name === "TimeoutError";
   return isLate
-    ? new ActionError("DeadlineExceeded", `your own deadline passed before WorkflowAction ${action} was answered`, {
+    ? new ActionError("DeadlineExceeded", `your deadline passed before WorkflowAction ${action} was processed`, {
         action,
       })
-    : new ActionError("Cancelled", `nobody waits for WorkflowAction ${action} any more`, { action });
+    : new ActionError("Cancelled", `stopped waiting for WorkflowAction ${action}`, { action });
 }
 
 /** The uid pins the target, so that a namesake that comes after it is not hit. */
@@ -225,7 +226,7 @@ async function uidOf({ name, namespace }: ActionRequest, client: Client): Promis
     return (await client.of(workflowRuns).get({ name, namespace })).metadata.uid;
   } catch (error) {
     if (isNotFound(error)) {
-      throw new ActionError("NotFound", `there is no WorkflowRun ${name} in namespace ${namespace}`, { cause: error });
+      throw new ActionError("NotFound", `WorkflowRun "${name}" not found in namespace ${namespace}`, { cause: error });
     }
     if (error instanceof StatusError && error.code === 403) return undefined;
     throw error;

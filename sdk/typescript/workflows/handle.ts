@@ -18,9 +18,9 @@ export const executedWorkflowRun: Executed<WorkflowRun> = {
 };
 
 /**
- * Creates a WorkflowRun in the namespace of the place. A field that the API does not know is an error.
+ * Creates a WorkflowRun in the context's namespace. Unknown fields are rejected.
  *
- * @throws StatusError 404 about the Workflow when there is none of that name: its run would only fail
+ * @throws StatusError 404 if the Workflow does not exist, because the run would fail anyway
  */
 export async function createWorkflowRun(
   run: Unnamed<WorkflowRun>,

@@ -38,7 +38,7 @@ function parseField(text: string): Field {
  */
 export function decodeProtobuf(bytes: Buffer): JsonObject {
   if (!bytes.subarray(0, magic.length).equals(magic))
-    throw new MalformedMessageError("the body does not begin like one");
+    throw new MalformedMessageError("the Kubernetes protobuf prefix is missing");
   const { typeMeta, raw } = decodeMessage("Unknown", bytes.subarray(magic.length));
   const { apiVersion = "", kind = "" } = isObject(typeMeta) ? typeMeta : {};
   if (typeof kind !== "string" || !kinds.has(kind)) throw new UnknownMessageError(String(kind));
@@ -113,7 +113,7 @@ function decodeTime(bytes: Buffer): string | undefined {
   if (seconds === undefined) return undefined;
   const time = Number(BigInt.asIntN(64, asNumber(seconds)));
   if (!(time >= years.first && time < years.end))
-    throw new MalformedMessageError("a time is none of the years 0 to 9999");
+    throw new MalformedMessageError("a timestamp is outside the years 0 to 9999");
   return `${new Date(time * 1000).toISOString().slice(0, 19)}Z`;
 }
 
@@ -125,11 +125,11 @@ function decodeIntOrString(bytes: Buffer): number | string {
 }
 
 function asBytes(value: WireField["value"]): Buffer {
-  if (typeof value === "bigint") throw new MalformedMessageError("a number stands where bytes belong");
+  if (typeof value === "bigint") throw new MalformedMessageError("expected bytes, but found a number");
   return value;
 }
 
 function asNumber(value: WireField["value"]): bigint {
-  if (typeof value !== "bigint") throw new MalformedMessageError("bytes stand where a number belongs");
+  if (typeof value !== "bigint") throw new MalformedMessageError("expected a number, but found bytes");
   return value;
 }

@@ -163,7 +163,7 @@ function traceOf(thrown, seen = new Set()) {
 class TooLarge extends Error {}
 
 function checked(body) {
-  if (body.length > worker.maxAnswerBytes) throw new TooLarge(`the handler answered with ${body.length} bytes`);
+  if (body.length > worker.maxAnswerBytes) throw new TooLarge(`the handler responded with ${body.length} bytes`);
   return body;
 }
 
@@ -172,7 +172,7 @@ async function call(handler, head, body) {
   try {
     event = decode(head.contentType, body);
   } catch (error) {
-    fail("InvalidInput", `the body is not what its content type says: ${error.message}`);
+    fail("InvalidInput", `the body does not match its content type: ${error.message}`);
     return;
   }
   try {
@@ -262,7 +262,7 @@ send({ type: "hello", worker: worker.name, secret: worker.secret });
 try {
   const module = await import(pathToFileURL(resolve(directory, file)).href);
   const handler = module[name] ?? module.default?.[name];
-  if (typeof handler !== "function") throw new TypeError(`${file} exports no function ${JSON.stringify(name)}`);
+  if (typeof handler !== "function") throw new TypeError(`${file} does not export a function named ${JSON.stringify(name)}`);
   take = (head, body) => void call(handler, head, body);
   send({ type: "ready" });
 } catch (error) {

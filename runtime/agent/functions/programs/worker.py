@@ -27,7 +27,7 @@ FAILURES = (Exception, asyncio.CancelledError)
 
 
 class Connection:
-    """Messages: two lengths, a head in JSON, a body."""
+    """Exchanges messages that consist of two lengths, a JSON header and a body."""
 
     def __init__(self, path):
         self.socket = socket.socket(socket.AF_UNIX)
@@ -47,7 +47,7 @@ class Connection:
 
 
 class Response:
-    """An answer with its own HTTP status and headers."""
+    """A response with a custom HTTP status and headers."""
 
     __slots__ = ("body", "status", "headers", "content_type")
 
@@ -94,7 +94,7 @@ class TooLarge(Exception):
 
 
 class Context:
-    """What a handler can learn about its call."""
+    """Information about the current call, which is passed to the handler."""
 
     response = Response
 
@@ -213,7 +213,7 @@ class EventLoop:
 def load(name, directory):
     module, _, function = name.rpartition(".")
     if not module:
-        raise ImportError(f"the handler {name!r} has no module: write module.function")
+        raise ImportError(f"the handler {name!r} has no module; use the form module.function")
     handler = getattr(import_source(module, directory), function, None)
     if not callable(handler):
         raise ImportError(f"{module} has no function {function!r}")
@@ -280,14 +280,14 @@ class Worker:
 
     def check(self, body):
         if len(body) > self.limit:
-            raise TooLarge(f"the handler answered with {len(body)} bytes")
+            raise TooLarge(f"the handler responded with {len(body)} bytes")
         return body
 
     def call(self, head, body):
         try:
             event = decode(head.get("contentType"), body)
         except ValueError as error:
-            return self.fail("InvalidInput", f"the body is not what its content type says: {error}")
+            return self.fail("InvalidInput", f"the body does not match its content type: {error}")
         try:
             result = self.handler(*(event, Context(head))[: self.parameters])
             if inspect.isawaitable(result):

@@ -1,4 +1,7 @@
-"""Runs tasks, calls functions and works in sessions on warm Pods in Kubernetes: `from kruntimes import connect`."""
+"""Run tasks, call functions and open sessions on warm Pods in Kubernetes.
+
+Start with `from kruntimes import connect`.
+"""
 
 from .aio import AsyncCluster, connect_async
 from .aio_session import AsyncSession

@@ -1,4 +1,4 @@
-"""What can go wrong, and what to do about it."""
+"""The errors that this package raises."""
 
 from __future__ import annotations
 
@@ -6,53 +6,57 @@ from typing import Any
 
 
 class KruntimesError(Exception):
-    """Everything that this package raises."""
+    """The base class of all errors in this package."""
 
 
 class NotConfiguredError(KruntimesError):
-    """Nothing says where the cluster is. The message tells what to set."""
+    """The client could not find a cluster or its gateway. The message explains what to set."""
 
 
 class UnreachableError(KruntimesError):
-    """There was no answer. A task may be submitted again under its idempotency key."""
+    """The server did not respond. You can safely submit a task again with the same idempotency key."""
 
 
 class StatusError(KruntimesError):
-    """The platform refused. Decide by `code` and `reason`, never by the text."""
+    """The server rejected the request. Check `code` and `reason` instead of parsing the message."""
 
     def __init__(self, code: int, reason: str, message: str, retry_after: float | None = None) -> None:
         super().__init__(message)
         self.code = code
+        """The HTTP status code."""
         self.reason = reason
+        """A machine-readable reason, such as `NotFound`."""
         self.retry_after = retry_after
-        """Seconds to wait before trying again, where trying again makes sense."""
+        """The number of seconds to wait before you retry, if the server specified one."""
 
 
 class CallError(StatusError):
-    """A function has no answer: its handler failed, hung, or ended."""
+    """A function call failed, for example because the handler raised an error, timed out or crashed."""
 
     def __init__(self, code: int, reason: str, message: str, trace: str | None, retry_after: float | None) -> None:
         super().__init__(code, reason, message, retry_after)
         self.trace = trace
-        """Where in the handler it happened."""
+        """The stack trace of the handler, if there is one."""
 
     def __str__(self) -> str:
         return f"{self.args[0]}\n{self.trace}" if self.trace else str(self.args[0])
 
 
 class TaskFailedError(KruntimesError):
-    """A task ended, and not well."""
+    """A task finished without succeeding."""
 
     def __init__(self, task: Any) -> None:
         how = f"exit code {task.exit_code}" if task.exit_code is not None else task.reason or "no reason given"
-        super().__init__(f"task {task.name} ended as {task.phase} ({how}): {task.message or 'its log may say why'}")
+        super().__init__(f"task {task.name} ended as {task.phase} ({how}): {task.message or 'check its log for details'}")
         self.task = task
+        """The finished `Task`."""
 
 
 class _SessionError(KruntimesError):
     stdout: str = ""
-    """What the command printed before it failed. Only `exec` sets it."""
+    """The standard output of the command before it failed. Only `exec` sets it."""
     stderr: str = ""
+    """The standard error of the command before it failed. Only `exec` sets it."""
 
 
 class SessionEndedError(_SessionError):
@@ -69,11 +73,12 @@ class SessionOpenTimeoutError(SessionEndedError):
 
 
 class OperationError(_SessionError):
-    """An operation of a session failed. The session is still open. Decide by `reason`, such as `TimedOut`."""
+    """An operation in a session failed. The session is still open."""
 
     def __init__(self, reason: str, message: str) -> None:
         super().__init__(message)
         self.reason = reason
+        """A machine-readable reason, such as `TimedOut`."""
 
 
 _call_reasons = frozenset(
@@ -82,10 +87,10 @@ _call_reasons = frozenset(
 
 
 def error_of(code: int, body: Any, retry_after: str | None) -> StatusError:
-    """The error for an answer that is a Status."""
+    """Converts a Status response to an error."""
     status: dict[str, Any] = body if isinstance(body, dict) else {}
     reason = str(status.get("reason", "Unknown"))
-    message = str(status.get("message", f"the server answered {code}"))
+    message = str(status.get("message", f"the server returned HTTP {code}"))
     seconds = float(retry_after) if retry_after and retry_after.isdigit() else None
     if reason not in _call_reasons:
         return StatusError(code, reason, message, seconds)

@@ -1,4 +1,4 @@
-"""What the platform answers with."""
+"""The objects that the client returns."""
 
 from __future__ import annotations
 
@@ -8,34 +8,44 @@ from typing import Any
 
 @dataclass(frozen=True)
 class Artifact:
-    """Something that a task has stored."""
+    """A file or directory that a task has stored."""
 
     name: str
+    """The name of the artifact, which you pass to `download`."""
     type: str
-    """`File`, or `Directory`: a tar archive, compressed with gzip."""
+    """`File` or `Directory`. A directory is stored as a gzip-compressed tar archive."""
     size_bytes: int
+    """The size of the stored file or archive, in bytes."""
     digest: str
-    """`sha256:` and 64 hexadecimal digits."""
+    """The digest of the contents: `sha256:` followed by 64 hexadecimal digits."""
 
 
 @dataclass(frozen=True)
 class Task:
-    """A task as it was when it was asked about."""
+    """A snapshot of a task. It does not update when the task changes."""
 
     name: str
+    """The name of the task's Run."""
     namespace: str
+    """The namespace of the task's Run."""
     phase: str
-    """`Pending`, `Scheduled`, `Running`, and in the end `Succeeded`, `Failed`, `Timeout` or `Cancelled`."""
+    """`Pending`, `Scheduled` or `Running`, and finally `Succeeded`, `Failed`, `Timeout` or `Cancelled`."""
     done: bool
+    """Whether the task has finished, successfully or not."""
     reason: str | None = None
+    """A machine-readable reason for the phase."""
     message: str | None = None
+    """A human-readable explanation of the phase."""
     exit_code: int | None = None
+    """The exit code of the program, if it has exited."""
     outputs: dict[str, str] = field(default_factory=dict)
-    """What its program wrote to the file `$KRUNTIME_OUTPUTS`."""
+    """The values that the program wrote to the file `$KRUNTIME_OUTPUTS`."""
     artifacts: tuple[Artifact, ...] = ()
+    """The artifacts that the task has stored."""
 
     @property
     def succeeded(self) -> bool:
+        """Whether the phase is `Succeeded`."""
         return self.phase == "Succeeded"
 
 
@@ -44,9 +54,11 @@ class LogLine:
     """A line that a task or function has printed."""
 
     stream: str
-    """`stdout`, `stderr`, or `system` for words of the platform."""
+    """`stdout`, `stderr`, or `system` for messages from kruntimes."""
     message: str
+    """The text of the line."""
     time: str | None = None
+    """The timestamp of the line."""
 
 
 def task_of(value: dict[str, Any]) -> Task:
@@ -68,13 +80,15 @@ def task_of(value: dict[str, Any]) -> Task:
 
 @dataclass(frozen=True)
 class CommandResult:
-    """How a command of a session ended: also when it failed."""
+    """The result of a command in a session, whether it succeeded or failed."""
 
     exit_code: int
-    """128 and the number of the signal where one ended it."""
+    """The exit code. If a signal ended the command, this is 128 plus the signal number."""
     stdout: str
+    """The standard output of the command."""
     stderr: str
+    """The standard error of the command."""
     message: str | None = field(default=None, compare=False)
-    """Why the command could not start (exit codes 126 and 127), or that it ran out of memory."""
+    """Explains why the command could not start (exit codes 126 and 127), or reports that it ran out of memory."""
     signal: str | None = field(default=None, compare=False)
     """The signal that ended the command, such as `SIGKILL`."""

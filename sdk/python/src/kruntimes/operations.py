@@ -1,4 +1,4 @@
-"""One operation of a session without any input or output: what is to be sent, also again, and what its events mean."""
+"""The protocol state of one session operation: the messages to send or resend, and the events received. No I/O."""
 
 from __future__ import annotations
 
@@ -10,13 +10,15 @@ from typing import Any
 from .errors import OperationError
 
 PIECE = 512 * 1024
-"""Bytes of input in one message. One is under way at a time."""
+"""The maximum number of input bytes in one message. Only one such message is in flight at a time."""
 MAX_MESSAGE = 1024 * 1024
 """The server answers a larger message by closing the connection."""
 
 
 class Operation:
-    """Its id is its idempotency key: over whichever connection it is sent, it runs once."""
+    """An operation's ID is its idempotency key, so the operation runs once even if it is sent on several
+    connections.
+    """
 
     def __init__(self, content: Mapping[str, Any], data: str | bytes | None = None, key: str | None = None) -> None:
         self.result: Mapping[str, Any] | None = None
@@ -43,13 +45,13 @@ class Operation:
         return self._message(type="cancel")
 
     def take(self, frame: str | bytes) -> list[bytes]:
-        """Takes a message of the server, and gives those that answer it."""
+        """Handles a message from the server, and returns the replies to send."""
         head, _, data = (frame.encode() if isinstance(frame, str) else frame).partition(b"\n")
         event = json.loads(head)
         if event.get("id") != self._id:
             return []
         if event["type"] == "accepted":
-            # A command takes input once it runs.
+            # A command accepts input only after it has started.
             return self._input() if self._seq > 0 or "command" not in self._content else []
         if event["type"] == "taken":
             self._taken = event["offset"]

@@ -1,4 +1,4 @@
-"""Requests and their answers without any input or output: what the synchronous and the asynchronous client share."""
+"""Builds requests and parses responses, without I/O. The synchronous and the asynchronous client share this."""
 
 from __future__ import annotations
 
@@ -107,7 +107,9 @@ def logs(namespace: str, name: str, follow: bool, cursor: str) -> Request:
 
 
 def failed(answer: httpx.Response) -> bool:
-    """Whether the platform or a proxy refuses. A function, whose answer has the name of its call, may give any status."""
+    """Whether the gateway or a proxy rejected the request. A function's response has a call ID and may have any
+    status.
+    """
     return "kruntimes-failure" in answer.headers or not (answer.is_success or "kruntimes-call-id" in answer.headers)
 
 
@@ -118,7 +120,7 @@ def digest_in_etag(answer: httpx.Response) -> str | None:
 
 
 def failure(answer: httpx.Response) -> Exception:
-    """The answer has to be read before."""
+    """Converts a failed response to an error. Read the body first."""
     try:
         body = answer.json()
     except ValueError:
@@ -127,7 +129,7 @@ def failure(answer: httpx.Response) -> Exception:
 
 
 def answer_of(answer: httpx.Response) -> Any:
-    """JSON as a value, text as text, everything else as bytes; what a handler yielded as a list."""
+    """Returns parsed JSON, a string for text, a list for yielded values, or else bytes."""
     kind = media_type(answer)
     if kind == "application/json":
         return answer.json() if answer.content else None
@@ -141,13 +143,13 @@ def media_type(answer: httpx.Response) -> str:
 
 
 def whole_items(data: bytes) -> tuple[list[Any], bytes]:
-    """The values of complete lines, and the rest. `splitlines()` would also cut at U+2028 and others within a value."""
+    """Parses the complete lines and returns the remainder. `splitlines()` would also split at U+2028 inside a value."""
     *lines, rest = data.split(b"\n")
     return [json.loads(line) for line in lines if line], rest
 
 
 def log_line(value: Mapping[str, Any]) -> LogLine | None:
-    """None for a record that says nothing. Raises `StatusError` for one that ends a stream before its time."""
+    """Returns None for a record without a message. Raises `StatusError` for a record that ends the stream early."""
     if "status" in value:
         raise error_of(value["status"]["code"], value["status"], None)
     if "message" not in value:

@@ -1,4 +1,4 @@
-"""Where the cluster is, and who we are there."""
+"""Finds the cluster's endpoints and the credentials for them."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ import httpx
 from .errors import NotConfiguredError
 
 Headers = Callable[[], Mapping[str, str]]
-"""Asked before each request: tokens are renewed."""
+"""Called before each request, so that tokens can be renewed."""
 
 
 @dataclass(frozen=True)
 class Server:
-    """Something that answers requests."""
+    """The URL of a server, with its TLS settings and credentials."""
 
     url: str
     verify: ssl.SSLContext | bool
@@ -25,8 +25,8 @@ class Server:
 
 
 @dataclass(frozen=True)
-class Place:
-    """A cluster: its gateway, and its API server where that is known."""
+class Endpoints:
+    """The gateway of a cluster, its API server if known, and the default namespace."""
 
     gateway: Server
     api: Server | None
@@ -40,30 +40,30 @@ def find(
     namespace: str | None,
     kubeconfig: str | None,
     context: str | None,
-) -> Place:
-    """By arguments, by variables of the environment, or by the kubeconfig."""
+) -> Endpoints:
+    """Reads the configuration from the arguments, then from environment variables, then from the kubeconfig."""
     gateway = gateway or os.environ.get("KRUNTIMES_GATEWAY")
     token = token or os.environ.get("KRUNTIMES_TOKEN")
     ca = ca or os.environ.get("KRUNTIMES_CA")
     if gateway is not None:
         if token is None:
             raise NotConfiguredError(
-                "the gateway wants a token: pass token=, or set KRUNTIMES_TOKEN; "
-                "`kubectl create token SERVICEACCOUNT` makes one"
+                "the gateway requires a token: pass token=, or set KRUNTIMES_TOKEN; "
+                "you can create one with `kubectl create token SERVICEACCOUNT`"
             )
         headers = {"authorization": f"Bearer {token}"}
         server = Server(gateway.rstrip("/"), _trusting(ca, None), lambda: headers)
-        return Place(server, None, namespace or "default")
+        return Endpoints(server, None, namespace or "default")
     return _by_kubeconfig(kubeconfig, context, namespace)
 
 
-def _by_kubeconfig(kubeconfig: str | None, context: str | None, namespace: str | None) -> Place:
+def _by_kubeconfig(kubeconfig: str | None, context: str | None, namespace: str | None) -> Endpoints:
     try:
         from kubernetes import client, config
         from kubernetes.config.config_exception import ConfigException
     except ImportError:
         raise NotConfiguredError(
-            "nothing says where the cluster is: pass gateway= and token= (or set KRUNTIMES_GATEWAY and KRUNTIMES_TOKEN), "
+            "no cluster is configured: pass gateway= and token= (or set KRUNTIMES_GATEWAY and KRUNTIMES_TOKEN), "
             "or install kruntimes[kubeconfig] to use a kubeconfig"
         ) from None
     settings = client.Configuration()
@@ -72,7 +72,7 @@ def _by_kubeconfig(kubeconfig: str | None, context: str | None, namespace: str |
         _, current = config.list_kube_config_contexts(kubeconfig)
     except ConfigException as error:
         raise NotConfiguredError(
-            f"no kubeconfig leads to a cluster ({error}): set KUBECONFIG, or pass gateway= and token="
+            f"could not load a kubeconfig ({error}): set KUBECONFIG, or pass gateway= and token="
         ) from error
     if context is not None:
         contexts, _ = config.list_kube_config_contexts(kubeconfig)
@@ -84,13 +84,13 @@ def _by_kubeconfig(kubeconfig: str | None, context: str | None, namespace: str |
 
     trust = _trusting(settings.ssl_ca_cert, settings) if settings.verify_ssl else False
     api = Server(settings.host.rstrip("/"), trust, headers)
-    return Place(
+    return Endpoints(
         _advertised(api, settings), api, namespace or current.get("context", {}).get("namespace") or "default"
     )
 
 
 def _advertised(api: Server, settings: object) -> Server:
-    """The gateway whose address the cluster tells."""
+    """Returns the gateway whose address the cluster publishes."""
     path = "/api/v1/namespaces/kube-public/configmaps/kruntimes-gateway"
     try:
         answer = httpx.get(f"{api.url}{path}", headers=dict(api.headers()), verify=api.verify)
@@ -98,13 +98,13 @@ def _advertised(api: Server, settings: object) -> Server:
         raise NotConfiguredError(f"the cluster at {api.url} cannot be reached: {error}; is it running?") from error
     if answer.status_code not in (200, 404):
         raise NotConfiguredError(
-            f"the cluster at {api.url} does not tell where its gateway is ({answer.status_code}): "
+            f"could not read the gateway address from the cluster at {api.url} (HTTP {answer.status_code}): "
             "log in again, or pass gateway= and token="
         )
     data = answer.json().get("data")
     if not data or "url" not in data:
         raise NotConfiguredError(
-            f"the cluster at {api.url} has no Runtime Gateway: install its chart with gateway.enabled=true"
+            f"the cluster at {api.url} has no Runtime Gateway: install the Helm chart with gateway.enabled=true"
         )
     trust = _trusting(None, settings, data.get("ca.crt"))
     if data.get("trustSystemCAs") == "true":
