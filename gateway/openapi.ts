@@ -12,7 +12,10 @@ const json = (schema: object) => ({ "application/json": { schema } });
 const inPath = (name: string, description: string) => ({ name, in: "path", required: true, schema: text, description });
 
 const namespace = inPath("namespace", "The Kubernetes namespace.");
-const failed = { description: "The request failed. The `reason` field identifies the cause.", content: json(reference("Status")) };
+const failed = {
+  description: "The request failed. The `reason` field identifies the cause.",
+  content: json(reference("Status")),
+};
 const task = { description: "The current state of the task.", content: json(reference("Task")) };
 const wait = {
   name: "wait",
@@ -20,7 +23,12 @@ const wait = {
   schema: text,
   description: "How long to wait for the task to finish before responding, such as 30s. The maximum is 60s.",
 };
-const callId = { name: callIdHeader, in: "header", schema: text, description: "An ID that identifies the call in logs." };
+const callId = {
+  name: callIdHeader,
+  in: "header",
+  schema: text,
+  description: "An ID that identifies the call in logs.",
+};
 const framing = {
   name: framingHeader,
   in: "header",
@@ -104,7 +112,11 @@ export const openApi = {
         summary: "Opens a session. Set `wait` to wait until it is Ready",
         parameters: [wait, idempotencyKey],
         requestBody: { required: true, content: json(reference("RunSpec")) },
-        responses: { 200: { ...task, description: "A session with this idempotency key already exists." }, 201: task, default: failed },
+        responses: {
+          200: { ...task, description: "A session with this idempotency key already exists." },
+          201: task,
+          default: failed,
+        },
       },
     },
     "/v1/namespaces/{namespace}/sessions/{name}": {
@@ -117,7 +129,8 @@ export const openApi = {
       },
       delete: {
         operationId: "closeSession",
-        summary: "Ends a session after its accepted operations finish. Read its result and artifacts through the task routes",
+        summary:
+          "Ends a session after its accepted operations finish. Read its result and artifacts through the task routes",
         responses: { 200: task, default: failed },
       },
     },
@@ -136,12 +149,21 @@ export const openApi = {
         summary: "Submits a task",
         parameters: [wait, idempotencyKey],
         requestBody: { required: true, content: json(reference("RunSpec")) },
-        responses: { 200: { ...task, description: "A task with this idempotency key already exists." }, 201: task, default: failed },
+        responses: {
+          200: { ...task, description: "A task with this idempotency key already exists." },
+          201: task,
+          default: failed,
+        },
       },
     },
     "/v1/namespaces/{namespace}/tasks/{name}": {
       parameters: ofTask,
-      get: { operationId: "getTask", summary: "Returns a task", parameters: [wait], responses: { 200: task, default: failed } },
+      get: {
+        operationId: "getTask",
+        summary: "Returns a task",
+        parameters: [wait],
+        responses: { 200: task, default: failed },
+      },
       delete: {
         operationId: "cancelTask",
         summary: "Cancels a task",

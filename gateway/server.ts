@@ -142,7 +142,9 @@ function statusOf(error: unknown, limits: GatewayLimits): StatusError {
   if (isFastifyError(error)) {
     const { statusCode = 400, message } = error;
     if (statusCode !== 413) return new StatusError(failure(statusCode, "BadRequest", message));
-    return new StatusError(failure(413, "RequestEntityTooLarge", `the request body exceeds the limit of ${limits.bodyBytes} bytes`));
+    return new StatusError(
+      failure(413, "RequestEntityTooLarge", `the request body exceeds the limit of ${limits.bodyBytes} bytes`),
+    );
   }
   return new StatusError(failure(500, "InternalError", "internal error in the gateway; see its log for details"));
 }

@@ -283,7 +283,8 @@ export function apiVersionOf(resource: Pick<ResourceType<KubeObject>, "group" | 
 /** The owner reference that makes `owner` the controller of an object: it is collected when the owner goes. */
 export function controllerReference<T extends KubeObject>(resource: ResourceType<T>, owner: T): OwnerReference {
   const { name, uid } = owner.metadata;
-  if (uid === undefined) throw new Error(`${resource.kind} ${name} has no uid; read it from the API before using it as an owner`);
+  if (uid === undefined)
+    throw new Error(`${resource.kind} ${name} has no uid; read it from the API before using it as an owner`);
   return {
     apiVersion: apiVersionOf(resource),
     kind: resource.kind,

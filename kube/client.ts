@@ -19,7 +19,8 @@ function resourceClient<T extends KubeObject>(transport: Transport, resource: Re
   });
 
   const nameOf = (object: New<KubeObject>): string => {
-    if (!object.metadata.name) throw new Error(`${resource.kind} has no metadata.name, which is required for every verb except create`);
+    if (!object.metadata.name)
+      throw new Error(`${resource.kind} has no metadata.name, which is required for every verb except create`);
     return object.metadata.name;
   };
 

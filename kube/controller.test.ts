@@ -187,7 +187,7 @@ test("the signal given to start stops the controller, also when it is aborted al
 test("starting twice is refused", async () => {
   const { controller } = setup(async () => done);
   controller.start();
-  expect(() => controller.start()).toThrow("started before");
+  expect(() => controller.start()).toThrow("has already been started");
   await controller.stop();
 });
 

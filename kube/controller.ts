@@ -91,7 +91,8 @@ export function createController(options: ControllerOptions): Controller {
     try {
       const outcome = await reconcile(key, limit.signal);
       // A time that could not be read would otherwise mean "at once", again and again.
-      if (outcome.kind === "after" && Number.isNaN(outcome.ms)) throw new Error(`the requeue delay is not a number: ${outcome.why}`);
+      if (outcome.kind === "after" && Number.isNaN(outcome.ms))
+        throw new Error(`the requeue delay is not a number: ${outcome.why}`);
       return outcome;
     } catch (error) {
       thrown++;
@@ -128,7 +129,12 @@ export function createController(options: ControllerOptions): Controller {
           logger.debug(`${name}: conflict`, { key, delayMs });
         } else {
           outcomes.retry++;
-          logger.warn(`${name}: reconcile failed`, { key, delayMs, failures: queue.failures(key), error: outcome.error });
+          logger.warn(`${name}: reconcile failed`, {
+            key,
+            delayMs,
+            failures: queue.failures(key),
+            error: outcome.error,
+          });
         }
         return;
       }

@@ -212,7 +212,7 @@ test("a server that accepts and says nothing ends the call at its deadline", asy
   call.catch(() => {});
   await eventually("the request arrived", () => server.received.length === 1);
   clock.advance(4000);
-  await expect(call).rejects.toThrow(`GET ${path}: no answer within 4000 ms`);
+  await expect(call).rejects.toThrow(`GET ${path}: no response within 4000 ms`);
   await eventually("the connection is closed", () => server.openSockets === 0);
 });
 
@@ -227,12 +227,12 @@ test("a server that stops within the body ends the call at its deadline", async 
   call.catch(() => {});
   await eventually("the request arrived", () => server.received.length === 1);
   await clock.elapse(30_000);
-  await expect(call).rejects.toThrow("no answer within 30000 ms");
+  await expect(call).rejects.toThrow("no response within 30000 ms");
 });
 
 test.each([
-  ["no JSON", "hello", "the answer is no JSON: hello"],
-  ["too large", `"${"x".repeat(5000)}"`, "the answer is larger than 4096 bytes"],
+  ["no JSON", "hello", "the response is not JSON: hello"],
+  ["too large", `"${"x".repeat(5000)}"`, "the response is larger than 4096 bytes"],
 ])("an answer that is %s is a TransportError", async (_, body, message) => {
   const server = await roughServer();
   server.always(any, ({ response }) => {
@@ -450,10 +450,10 @@ test("lines arrive whole whatever the pieces, also when a character is cut in tw
 });
 
 test.each([
-  ["half a line, then the end", ['{"a":1}\n{"b":'], "end", "broke off within a line"],
+  ["half a line, then the end", ['{"a":1}\n{"b":'], "end", "ended in the middle of a line"],
   ["half a line, then a reset", ['{"a":1}\n{"b":'], "reset", `GET ${path}`],
   ["a reset", ['{"a":1}\n'], "reset", `GET ${path}`],
-  ["a line that is no JSON", ['{"a":1}\nhello\n'], "hang", "no JSON: hello"],
+  ["a line that is no JSON", ['{"a":1}\nhello\n'], "hang", "not JSON: hello"],
   ["a line without end", ['{"a":1}\n', `{"b":"${"x".repeat(2000)}`], "hang", "longer than 1000 bytes"],
 ] as const)("%s: the stream gives what was whole, then throws", async (_, pieces, end, message) => {
   const transport = await piecewise([...pieces], end);
@@ -528,7 +528,7 @@ test("a deadline also covers the time until a stream opens, and not its life", a
   second.catch(() => {});
   await eventually("the request arrived", () => server.received.length === 2);
   clock.advance(30_000);
-  await expect(second).rejects.toThrow("no answer within 30000 ms");
+  await expect(second).rejects.toThrow("no response within 30000 ms");
   await createClient(transport).of(configMaps).create(map("a"));
   expect(await waiting).toMatchObject({ value: { type: "ADDED" } });
 });
@@ -540,5 +540,5 @@ test("a connection that is accepted and never answers TLS ends at the deadline",
   cleanups.push(() => mute.close());
   const { port } = mute.address() as import("node:net").AddressInfo;
   const call = connect(`https://127.0.0.1:${port}`).request({ method: "GET", path, timeoutMs: 50 });
-  await expect(call).rejects.toThrow("no answer within 50 ms");
+  await expect(call).rejects.toThrow("no response within 50 ms");
 });

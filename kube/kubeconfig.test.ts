@@ -93,7 +93,7 @@ test("certificates and keys in files beside the kubeconfig, replaced while it is
   expect(peers).toEqual(["first", "second"]);
 });
 
-test("an exec plug-in runs once for many calls, and again when its token is refused", async () => {
+test("an exec plugin runs once for many calls, and again when its token is refused", async () => {
   const server = await new RoughServer().start();
   cleanups.push(() => server.stop());
   let valid = "token-1";
@@ -169,8 +169,8 @@ test("verification settings and impersonation are taken over", async () => {
 });
 
 test.each([
-  ["a context that is not there", {}, { context: "other" }, "has no context other; it has ctx"],
-  ["a cluster that is not there", { cluster: "gone" }, {}, "the context ctx of the kubeconfig names no cluster"],
+  ["a context that is not there", {}, { context: "other" }, "has no context other; available contexts: ctx"],
+  ["a cluster that is not there", { cluster: "gone" }, {}, "context ctx does not specify a cluster"],
 ])("%s is refused with what to do", async (_, context, choice, message) => {
   const { write } = await directory();
   const file = await write("config", config({ server: "https://example.test" }, {}, context));
@@ -256,7 +256,7 @@ test("a context without a user has the authority of its cluster", async () => {
   expect((await loadClusterAccess({ file }).credentials(false)).tls?.ca).toBe("authority");
 });
 
-test("a plug-in learns of the cluster, and is found from the folder of its kubeconfig", async () => {
+test("a plugin learns of the cluster, and is found from the folder of its kubeconfig", async () => {
   const { path, write } = await directory();
   const plugin = await write(
     "login",
@@ -280,7 +280,7 @@ test("a plug-in learns of the cluster, and is found from the folder of its kubec
   expect(headers).toEqual({ authorization: "Bearer false https://example.test us north" });
 });
 
-test("a plug-in may take longer than a call: its time is its own", async () => {
+test("a plugin may take longer than a call: its time is its own", async () => {
   const server = await new RoughServer().start();
   cleanups.push(() => server.stop());
   const clock = new VirtualClock();
@@ -305,9 +305,9 @@ test.each([
     { command: "./missing", installHint: "Install it with: make login" },
     "was not found\nInstall it with: make login",
   ],
-  ["fails", { command: "sh", args: ["-c", "exit 3"] }, "the credential plug-in sh ended with exit code 3"],
-  ["prints no credential", { command: "echo", args: ["hello"] }, "printed no ExecCredential"],
-])("a plug-in that %s is told by name", async (_, exec, message) => {
+  ["fails", { command: "sh", args: ["-c", "exit 3"] }, "the credential plugin sh ended with exit code 3"],
+  ["prints no credential", { command: "echo", args: ["hello"] }, "did not print an ExecCredential"],
+])("a plugin that %s is told by name", async (_, exec, message) => {
   const { write } = await directory();
   const user = { exec: { apiVersion: "client.authentication.k8s.io/v1", ...exec } };
   const file = await write("config", config({ server: "https://example.test" }, user));

@@ -73,7 +73,9 @@ function readYaml(file: string, given: Buffer | undefined): unknown {
       throw new Error(`the kubeconfig ${file} cannot be read: ${why}`, { cause });
     }
     // Below its first line the library draws the place in the file.
-    throw new NoYamlError(`the kubeconfig ${file} is not valid YAML: ${why.split("\n", 1)[0]?.replace(/:$/, "")}`, { cause });
+    throw new NoYamlError(`the kubeconfig ${file} is not valid YAML: ${why.split("\n", 1)[0]?.replace(/:$/, "")}`, {
+      cause,
+    });
   }
 }
 

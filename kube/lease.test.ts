@@ -153,7 +153,7 @@ test("the loss ends the holder's calls at once, also those under way", async () 
   await clock.elapse(10_000);
   await expect(underWay).rejects.toBeInstanceOf(TransportError);
   api.before = () => {};
-  await expect(client.of(leases).create(other)).rejects.toThrow("the right to do so has ended");
+  await expect(client.of(leases).create(other)).rejects.toThrow("may no longer make changes");
 });
 
 test("a process that was stopped for a while knows before its timers run that it holds nothing any more", async () => {
@@ -167,7 +167,7 @@ test("a process that was stopped for a while knows before its timers run that it
   clock.monotonic = () => monotonic() + 10_001;
   expect(leadership.signal.aborted).toBe(false);
   expect(leadership.held()).toBe(false);
-  await expect(leadership.client.of(leases).get(ref)).rejects.toThrow("the right to do so has ended");
+  await expect(leadership.client.of(leases).get(ref)).rejects.toThrow("may no longer make changes");
   clock.monotonic = monotonic;
   a.stop();
   await clock.elapse(0);

@@ -18,9 +18,12 @@ export function limitTransport(transport: Transport, limits: Limits): Transport 
     if (limits.signal?.aborted || limits.permitted?.() === false) {
       const reason = limits.signal?.reason;
       return Promise.reject(
-        new TransportError(`${request.method} ${request.path}: not sent, because this process may no longer make changes`, {
-          ...(reason === undefined ? {} : { cause: reason }),
-        }),
+        new TransportError(
+          `${request.method} ${request.path}: not sent, because this process may no longer make changes`,
+          {
+            ...(reason === undefined ? {} : { cause: reason }),
+          },
+        ),
       );
     }
     const signals = [request.signal, limits.signal].filter((signal) => signal !== undefined);

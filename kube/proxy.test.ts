@@ -68,7 +68,7 @@ test("a proxy that refuses is named, with its answer", async () => {
   cleanups.push(() => proxy.close());
   const { port } = proxy.address() as AddressInfo;
   await expect(listThrough(new URL(`http://127.0.0.1:${port}`), "https://api.test")).rejects.toThrow(
-    `the proxy 127.0.0.1:${port} does not lead to api.test: it answers 403 Forbidden`,
+    `could not connect to api.test through the proxy 127.0.0.1:${port}: the proxy returned 403 Forbidden`,
   );
 });
 

@@ -21,7 +21,9 @@ export function throughProxy(proxy: URL, tls: buildConnector.BuildOptions): buil
       },
       (cause: Error) => {
         callback(
-          new Error(`could not connect to ${options.hostname} through the proxy ${proxy.host}: ${cause.message}`, { cause }),
+          new Error(`could not connect to ${options.hostname} through the proxy ${proxy.host}: ${cause.message}`, {
+            cause,
+          }),
           null,
         );
       },

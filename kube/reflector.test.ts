@@ -485,7 +485,7 @@ test.each(Object.entries(moments))("stopped %s: nothing stays open and nothing i
 test("starting twice is refused", async () => {
   const { informer, stop } = await setup();
   informer.start(stop.signal);
-  expect(() => informer.start(stop.signal)).toThrow("started before");
+  expect(() => informer.start(stop.signal)).toThrow("has already been started");
 });
 
 test.each([

@@ -59,7 +59,8 @@ export class WireReader {
   /** A part of the buffer itself, not a copy. */
   bytes(): Buffer {
     const size = this.uint64();
-    if (size > this.#buffer.length - this.#at) this.#fail(`a field declares ${size} bytes, but the message is truncated`);
+    if (size > this.#buffer.length - this.#at)
+      this.#fail(`a field declares ${size} bytes, but the message is truncated`);
     this.#at += size;
     return this.#buffer.subarray(this.#at - size, this.#at);
   }

@@ -24,6 +24,6 @@ test("a text that never ends to nest is read only as far as it may go", () => {
 });
 
 test.each(["[", "]", "}"])("a text with %j without end behind its value is refused for the first of them", (piece) => {
-  const error = expect.objectContaining({ offset: 2, message: "brackets and commas belong to nothing" });
+  const error = expect.objectContaining({ offset: 2, message: "unexpected brackets or commas" });
   expect(() => checkYamlNesting(`[]${piece.repeat(3_000_000)}`)).toThrow(error);
 });

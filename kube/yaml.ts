@@ -38,8 +38,7 @@ class ShallowParser extends Parser {
 
   #noteStray(offset: number): void {
     this.#firstStray ??= offset;
-    if (++this.#strays > maxNesting)
-      throw new YamlNestingError(this.#firstStray, "unexpected brackets or commas");
+    if (++this.#strays > maxNesting) throw new YamlNestingError(this.#firstStray, "unexpected brackets or commas");
   }
 }
 

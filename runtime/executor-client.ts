@@ -243,7 +243,10 @@ export class AttemptOverError extends Error {
   readonly id: ExecutionId;
 
   constructor(id: ExecutionId, options?: ErrorOptions) {
-    super(`attempt ${id.attempt} of Run ${id.runUid} has already ended on this executor and cannot be restarted`, options);
+    super(
+      `attempt ${id.attempt} of Run ${id.runUid} has already ended on this executor and cannot be restarted`,
+      options,
+    );
     this.id = id;
   }
 }

@@ -73,7 +73,7 @@ test("what a refusal says tells which right is missing", async () => {
   const { access } = world();
   const user: Requester = { username: "ada", groups: ["team"] };
   await expect(access.demand(user, "call", { namespace: "n", name: "b" })).rejects.toThrow(
-    "ada may not call Run n/b: the right is the verb call on runs.kruntimes.io (no role)",
+    "ada may not call Run n/b: this requires the verb call on runs.kruntimes.io (no role)",
   );
 });
 

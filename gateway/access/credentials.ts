@@ -10,7 +10,9 @@ const tokenProtocol = "base64url.bearer.authorization.k8s.io.";
 /** The value of `Authorization` however it was sent. @throws StatusError 400 for a request in the name of somebody else */
 export function authorizationOf({ headers }: IncomingMessage): string | undefined {
   if (headers["impersonate-user"] !== undefined) {
-    throw new StatusError(failure(400, "BadRequest", "the gateway does not support impersonation; use that user's token instead"));
+    throw new StatusError(
+      failure(400, "BadRequest", "the gateway does not support impersonation; use that user's token instead"),
+    );
   }
   if (headers.authorization !== undefined) return headers.authorization;
   const offered = offeredProtocols(headers).find((one) => one.startsWith(tokenProtocol));

@@ -58,7 +58,9 @@ export class FunctionPlaces {
     const run = await orNothing(this.#client.of(runs).get({ namespace, name }));
     if (run?.spec.mode?.function === undefined) {
       const what =
-        run === undefined ? `function "${name}" not found in namespace ${namespace}` : `Run "${name}" is not a function`;
+        run === undefined
+          ? `function "${name}" not found in namespace ${namespace}`
+          : `Run "${name}" is not a function`;
       throw new StatusError(failure(404, "NotFound", what, { name, group, kind: runs.plural }));
     }
     const place = placeOf(run);

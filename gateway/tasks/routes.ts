@@ -128,7 +128,9 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
       const entry = entries.find((one) => one.name === artifact);
       if (entry === undefined) {
         const there = entries.length === 0 ? "none" : entries.map((one) => one.name).join(", ");
-        throw new StatusError(failure(404, "NotFound", `task ${name} has no artifact ${artifact}; available artifacts: ${there}`));
+        throw new StatusError(
+          failure(404, "NotFound", `task ${name} has no artifact ${artifact}; available artifacts: ${there}`),
+        );
       }
       const bytes = await readArtifact({ client, clock }, entry, goneOf(reply)).catch((error: unknown) => {
         if (!(error instanceof ArtifactNotReadableError)) throw error;

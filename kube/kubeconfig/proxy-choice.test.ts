@@ -38,6 +38,6 @@ test.each([
 
 test("a proxy of another kind is refused by name", () => {
   expect(() => proxyFor(api, "ftp://proxy", {})).toThrow(
-    "proxy-url of the kubeconfig has the scheme ftp; it is http, https or socks5",
+    "proxy-url in the kubeconfig has the scheme ftp; use http, https or socks5",
   );
 });

@@ -9,8 +9,5 @@ export function installationFlag(
   if (text === undefined) return {};
   const [, namespace, name] = /^([^/]+)\/([^/]+)$/.exec(text) ?? [];
   if (namespace !== undefined && name !== undefined) return { installation: { namespace, name } };
-  throw new UsageError(
-    component,
-    `--installation=${text} is invalid; use NAMESPACE/NAME, such as kruntimes/kruntimes`,
-  );
+  throw new UsageError(component, `--installation=${text} is invalid; use NAMESPACE/NAME, such as kruntimes/kruntimes`);
 }

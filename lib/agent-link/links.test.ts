@@ -82,13 +82,13 @@ test("a program that has taken the port of the agent is not talked to", async ()
   const endpoint = { ...agent.endpoint, caBundle: newPair().cert };
   await expect(linkOf("gateway")({ ...pod, endpoint })).rejects.toThrow(/certificate/);
   await expect(linkOf("gateway")({ ...pod, endpoint: { ...endpoint, caBundle: "" } })).rejects.toThrow(
-    "no address of an agent",
+    "an IP address and a certificate are required",
   );
 });
 
 test("the Lease of another Pod of that name leads nowhere", async () => {
   await publishEndpoint(client, { ...pod, uid: "before" }, agent.endpoint);
-  await expect(linkOf("run-extension-api")(pod)).rejects.toThrow("has not told its address");
+  await expect(linkOf("run-extension-api")(pod)).rejects.toThrow("has not published its address");
 });
 
 test("the IP of the Pod is used instead of the host in its endpoint", async () => {

@@ -48,7 +48,8 @@ export interface TlsLinkDeps {
 
 /** On Kubernetes: makes a key for this process, and keeps it told until the signal is aborted. */
 export function tlsLink({ installation, ...deps }: TlsLinkDeps): AgentLink {
-  if (installation === undefined) return () => Promise.reject(new Error("connecting to agents requires --installation"));
+  if (installation === undefined)
+    return () => Promise.reject(new Error("connecting to agents requires --installation"));
   const { client, clock, logger, signal, port = podPorts.services } = deps;
   const pair = loopbackCertificate(clock.now(), deps.random, deps.caller);
   const publish = () =>
@@ -74,7 +75,8 @@ export function tlsLink({ installation, ...deps }: TlsLinkDeps): AgentLink {
     await first;
     const { url, caBundle: ca } = pod.endpoint ?? (await publishedEndpoint(client, pod));
     const host = pod.ip ?? new URL(url).hostname.replace(/^\[|\]$/g, "");
-    if (!ca || isIP(host) === 0) throw new Error(`cannot connect to the agent at ${url}: an IP address and a certificate are required`);
+    if (!ca || isIP(host) === 0)
+      throw new Error(`cannot connect to the agent at ${url}: an IP address and a certificate are required`);
     // That one certificate is all that is trusted, so its name says nothing more.
     const socket = connectTls({ ...pair, host, port, ca, servername: "localhost", minVersion: "TLSv1.3" });
     return opened(socket.setNoDelay().setKeepAlive(true, 30_000), "secureConnect");

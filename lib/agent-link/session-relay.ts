@@ -78,7 +78,9 @@ export class SessionRelay {
     const key = webSocketKey(headers);
     const run = await this.#client.of(runs).get({ namespace, name });
     if (run.spec.mode?.session === undefined) {
-      throw new StatusError(failure(400, "BadRequest", `Run "${name}" is not a session: it does not set spec.mode.session`));
+      throw new StatusError(
+        failure(400, "BadRequest", `Run "${name}" is not a session: it does not set spec.mode.session`),
+      );
     }
     const phase = run.status?.phase ?? "Pending";
     const pod = phase === "Ready" || phase === "Finalizing" ? servingAgent(run) : undefined;

@@ -103,7 +103,7 @@ test.runIf(canMount).each(["runDirectory", "attemptDirectory"] as const)(
     const before = treeOf(other.root);
     mountBind(other.layout[place], layout[place]);
     try {
-      await expect(removeRun(files, layout)).rejects.toThrow("something is mounted");
+      await expect(removeRun(files, layout)).rejects.toThrow("is a mount point");
     } finally {
       unmount(layout[place]);
     }

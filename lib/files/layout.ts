@@ -77,7 +77,8 @@ export function workspaceLayout(root: string, name: string): WorkspaceLayout {
 
 /** All paths of one attempt of a Run. */
 export function runLayout(root: string, run: RunIdentity): RunLayout {
-  if (!Number.isSafeInteger(run.attempt) || run.attempt < 1) throw new RangeError(`${run.attempt} is not a valid attempt number`);
+  if (!Number.isSafeInteger(run.attempt) || run.attempt < 1)
+    throw new RangeError(`${run.attempt} is not a valid attempt number`);
   const workspace = run.workspace === undefined ? undefined : workspaceLayout(root, run.workspace);
   const runDirectory = `${root}/${reservedDirectory}/runs/${component(run.runUid)}`;
   const attemptDirectory = `${runDirectory}/${run.attempt}`;

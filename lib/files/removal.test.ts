@@ -116,7 +116,7 @@ test.runIf(canMount).each(Object.entries(mounts))(
     mount(at);
     mounted.push(at);
     writeFileSync(join(at, "theirs"), "theirs");
-    await expect(remove()).rejects.toThrow(`something is mounted at ${at}; unmount it`);
+    await expect(remove()).rejects.toThrow(`cannot remove ${at} because it is a mount point; unmount it`);
     expect(readFileSync(join(at, "theirs"), "utf8")).toBe("theirs");
     unmount(mounted.pop() ?? "");
     await remove();

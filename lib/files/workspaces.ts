@@ -56,7 +56,8 @@ export async function prepareWorkspace(
     if (found?.kind !== "no longer exists") throw new WorkspaceLostError(lost(layout, "is gone"));
     // A link or file where our directory belongs.
     if (isFilesError(marker)) throw marker;
-    if (marker !== undefined) throw new WorkspaceLostError(lost(layout, "belongs to another workspace with the same name"));
+    if (marker !== undefined)
+      throw new WorkspaceLostError(lost(layout, "belongs to another workspace with the same name"));
     // A Run removed our files along with its own (`git clean -dfx` does that); the rest is still its data.
     await writeMarker(files, layout, owner.uid);
     return "Reused";

@@ -38,6 +38,6 @@ test("under a local cluster: its address and its token file", async () => {
 });
 
 test("without either the error says where such a process belongs", () => {
-  expect(() => apiAccess({})).toThrow("runs in a Pod");
+  expect(() => apiAccess({})).toThrow("must run in a Pod");
   expect(() => apiAccess({ KRUNTIMES_API_SERVER: "http://x" })).toThrow("KRUNTIMES_TOKEN_FILE is not");
 });

@@ -19,7 +19,9 @@ export function apiAccess(
   if (local) {
     const file = env.KRUNTIMES_TOKEN_FILE;
     if (!file)
-      throw new Error("KRUNTIMES_API_SERVER is set, but KRUNTIMES_TOKEN_FILE is not; set both, or set neither when running in a Pod");
+      throw new Error(
+        "KRUNTIMES_API_SERVER is set, but KRUNTIMES_TOKEN_FILE is not; set both, or set neither when running in a Pod",
+      );
     return { server: local, credentials: async () => ({ headers: await bearer(file) }) };
   }
   if (!host || !port) {

@@ -110,7 +110,7 @@ test("a replica that loses its Lease can write nothing more, and ends to begin a
   await until(clock, "it ended", () => one.state.ended !== undefined);
   expect(one.state.ended).toBe(false);
   const write = one.state.work?.client.of(configMaps).create({ metadata: { name: "late", namespace: "platform" } });
-  await expect(write).rejects.toThrow("the right to do so has ended");
+  await expect(write).rejects.toThrow("may no longer make changes");
 });
 
 test("it is not ready while its caches are being filled", async () => {
@@ -121,7 +121,7 @@ test("it is not ready while its caches are being filled", async () => {
   });
   const one = await replica(clock, true, () => filling);
   await until(clock, "it works", () => one.state.work !== undefined);
-  expect(await one.get("/readyz")).toEqual({ status: 503, text: "not ready: the caches are not filled yet\n" });
+  expect(await one.get("/readyz")).toEqual({ status: 503, text: "not ready: the caches have not synced yet\n" });
   expect((await one.get("/healthz")).status).toBe(200);
   filled();
   await until(clock, "it is ready", async () => (await one.get("/readyz")).status === 200);

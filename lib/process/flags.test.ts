@@ -26,19 +26,23 @@ test("flags win over the environment", () => {
 test.each([
   ["an unknown flag", ["--prot=1"], "Unknown option '--prot'"],
   ["a word that is no flag", ["run"], "Unexpected argument 'run'"],
-  ["a port with letters", ["--port=80a"], "kruntimes scheduler: --port=80a is no port"],
-  ["a port that is too high", ["--port=65536"], "--port=65536 is no port; write a number from 0 (any) to 65535"],
-  ["a truth value in other words", ["--leader-elect=yes"], "--leader-elect=yes is unknown; one of true, false"],
+  ["a port with letters", ["--port=80a"], "kruntimes scheduler: --port=80a is not a valid port"],
+  [
+    "a port that is too high",
+    ["--port=65536"],
+    "--port=65536 is not a valid port; use a number from 0 (any free port) to 65535",
+  ],
+  ["a truth value in other words", ["--leader-elect=yes"], "--leader-elect=yes is invalid; use one of true, false"],
   [
     "an unknown level",
     ["--namespace=x", "--log-level=loud"],
-    "--log-level=loud is unknown; one of debug, info, warn, error",
+    "--log-level=loud is invalid; use one of debug, info, warn, error",
   ],
-  ["no namespace", [], "--namespace (or the variable POD_NAMESPACE) is missing"],
+  ["no namespace", [], "--namespace (or the variable POD_NAMESPACE) is required"],
 ])("%s is refused by name", (_, args, message) => {
   expect(() => parse(args)).toThrow(message);
 });
 
 test("an unknown flag is answered with those that there are", () => {
-  expect(() => parse(["--prot=1"])).toThrow("flags are --port, --leader-elect, --namespace, --log-level");
+  expect(() => parse(["--prot=1"])).toThrow("valid flags: --port, --leader-elect, --namespace, --log-level");
 });

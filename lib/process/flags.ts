@@ -99,7 +99,10 @@ export function neededFlag(component: string, name: string, value: string | unde
 export function portFlag(component: string, name: string, value: string): number {
   const port = Number(value);
   if (!/^[0-9]+$/.test(value) || port > 65_535) {
-    throw new UsageError(component, `--${name}=${value} is not a valid port; use a number from 0 (any free port) to 65535`);
+    throw new UsageError(
+      component,
+      `--${name}=${value} is not a valid port; use a number from 0 (any free port) to 65535`,
+    );
   }
   return port;
 }

@@ -32,7 +32,7 @@ test("a route answers its method and path, whatever the query", async () => {
 test("an unknown path is told which there are", async () => {
   const server = await serve({ "GET /healthz": () => ({ status: 200, body: "ok" }) });
   const answer = await fetch(url(server, "/health"));
-  expect([answer.status, await answer.text()]).toEqual([404, "not found; there are GET /healthz\n"]);
+  expect([answer.status, await answer.text()]).toEqual([404, "not found; available routes: GET /healthz\n"]);
 });
 
 test("a route that fails answers 500 and says nothing of the inside", async () => {
@@ -232,7 +232,7 @@ test("with an authority for callers only those with a certificate of it are answ
   expect(await answerTo(server.port, authority)).toMatch(/^(ERR_SSL|ECONNRESET)/);
   expect(await answerTo(server.port, authority, other)).toMatch(/^(ERR_SSL|ECONNRESET)/);
   expect(answered).toBe(1);
-  expect(told).toContain("a caller was turned away in the TLS handshake");
+  expect(told).toContain("rejected a client during the TLS handshake");
   server.useKeyPair({ ...own, clientCa: others.cert });
   expect(await answerTo(server.port, authority, other)).toBe(200);
   expect(await answerTo(server.port, authority, caller)).toMatch(/^(ERR_SSL|ECONNRESET)/);

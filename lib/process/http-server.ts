@@ -140,7 +140,11 @@ const tooLarge = (maxBytes: number) =>
   new RefusedBody({ status: 413, body: `the request is larger than ${maxBytes} bytes\n` });
 
 const noRoom = () =>
-  new RefusedBody({ status: 503, body: "too many large requests are in progress; try again in a moment\n", retryAfter: 1 });
+  new RefusedBody({
+    status: 503,
+    body: "too many large requests are in progress; try again in a moment\n",
+    retryAfter: 1,
+  });
 
 async function readBody(request: IncomingMessage, maxBytes: number, share: BodyShare): Promise<string> {
   if (Number(request.headers["content-length"] ?? 0) > maxBytes) throw tooLarge(maxBytes);

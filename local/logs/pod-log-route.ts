@@ -120,7 +120,10 @@ async function* limited(lines: AsyncIterable<string>, limit: number): AsyncItera
 const timeOf = (line: string): string | undefined => RecordLine.read(line)[0]?.time;
 
 function readOptions(pod: StoredObject, query: Query, now: number): Options {
-  if (isTrue(query.previous)) throw badRequest("previous is not supported by the local cluster; the log already includes the output from before each restart");
+  if (isTrue(query.previous))
+    throw badRequest(
+      "previous is not supported by the local cluster; the log already includes the output from before each restart",
+    );
   return {
     container: readContainer(pod, query.container ?? ""),
     follow: isTrue(query.follow),
@@ -164,6 +167,7 @@ function readSince(query: Query, now: number): number {
   }
   if (sinceTime === undefined || sinceTime === "") return Number.NEGATIVE_INFINITY;
   const time = Date.parse(sinceTime);
-  if (Number.isNaN(time)) throw badRequest(`sinceTime: Invalid value: ${JSON.stringify(sinceTime)}: must be a timestamp`);
+  if (Number.isNaN(time))
+    throw badRequest(`sinceTime: Invalid value: ${JSON.stringify(sinceTime)}: must be a timestamp`);
   return time;
 }

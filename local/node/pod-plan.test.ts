@@ -87,7 +87,7 @@ const failures: Record<string, { change: (pod: Pod) => void; want: PlanFailure["
       made.spec.volumes = [{ name: "workspace", hostPath: { path: "/srv" } }];
     },
     want: "UnsupportedVolume",
-    says: "not hostPath; use one of these, or a cluster",
+    says: "does not support hostPath; use emptyDir",
   },
   "a container that needs its image is refused": {
     change: (made) => {
@@ -119,7 +119,7 @@ test.each(Object.entries(failures))("%s", (_, { change, want, says }) => {
 
 test("a state directory that is too deep for a socket is named", () => {
   const failure = planPod(pod(), nodeLayout(`/${"d".repeat(100)}`), new Set(["store"])) as PlanFailure;
-  expect(failure.message).toContain("choose a shorter one");
+  expect(failure.message).toContain("choose a shorter path");
 });
 
 test("Secrets and ConfigMaps of the platform are directories that the agent finds by their names", () => {

@@ -204,7 +204,10 @@ export class PodRunner {
       await this.#deps.processes.endPod(this.podUid, new Set(others));
     } catch (error) {
       // The container is started again all the same; the end of the Pod ends them.
-      this.#deps.logger.warn("an executor exited, but its programs may still be running", { podUid: this.podUid, error });
+      this.#deps.logger.warn("an executor exited, but its programs may still be running", {
+        podUid: this.podUid,
+        error,
+      });
     }
   }
 }

@@ -192,7 +192,8 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     const isIsolated = runner.run.spec.isolation === "Pod";
     if (isIsolated !== (deps.oneRun !== undefined))
       return `Pod ${self.pod} is ${isIsolated ? "shared" : "reserved for an isolated Run"}`;
-    if (deps.oneRun?.take(`${runner.runUid}/${runner.epoch}`) === false) return `Pod ${self.pod} is single-use and has already accepted a Run`;
+    if (deps.oneRun?.take(`${runner.runUid}/${runner.epoch}`) === false)
+      return `Pod ${self.pod} is single-use and has already accepted a Run`;
     const others = [...runners.values()].filter((other) => other !== runner && !other.done);
     const lacking = fits(
       self.capacity,
@@ -269,7 +270,11 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       );
     } catch (error) {
       if (!life.signal.aborted)
-        logger.error("could not resume a Run whose claim was confirmed late", { run: keyOf({ metadata }), runUid: metadata.uid, error });
+        logger.error("could not resume a Run whose claim was confirmed late", {
+          run: keyOf({ metadata }),
+          runUid: metadata.uid,
+          error,
+        });
     }
   }
 

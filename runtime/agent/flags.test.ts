@@ -32,11 +32,11 @@ test("what the pool writes into a Pod template is understood", () => {
 });
 
 const wrong: Record<string, { change: Record<string, string | undefined>; says: string }> = {
-  "a missing flag": { change: { socket: undefined }, says: "--socket is missing" },
+  "a missing flag": { change: { socket: undefined }, says: "--socket is required" },
   "an unknown flag": { change: { sokcet: "x" }, says: "--socket" },
-  "a drain timeout that is none": { change: { "drain-timeout": "soon" }, says: "write for example 5m" },
-  "a capacity that is no JSON": { change: { capacity: "2" }, says: 'write for example {"runs":2}' },
-  "a capacity of halves": { change: { capacity: '{"runs":0.5}' }, says: 'write for example {"runs":2}' },
+  "a drain timeout that is none": { change: { "drain-timeout": "soon" }, says: "use a value such as 5m" },
+  "a capacity that is no JSON": { change: { capacity: "2" }, says: 'use a value such as {"runs":2}' },
+  "a capacity of halves": { change: { capacity: '{"runs":0.5}' }, says: 'use a value such as {"runs":2}' },
 };
 
 test.each(Object.entries(wrong))("%s is refused with advice", (_, { change, says }) => {
@@ -44,5 +44,5 @@ test.each(Object.entries(wrong))("%s is refused with advice", (_, { change, says
 });
 
 test("a Pod that does not know itself is refused", () => {
-  expect(() => parse({}, { ...env, POD_UID: "" })).toThrow("environment variable POD_UID is missing");
+  expect(() => parse({}, { ...env, POD_UID: "" })).toThrow("environment variable POD_UID is required");
 });

@@ -178,7 +178,7 @@ const invalid: Record<string, { plant: Plant; message: RegExp }> = {
     plant: async (f) => {
       for (const name of ["a", "b"]) await f.writeFile(`${dir}/${name}`, Buffer.alloc(900));
     },
-    message: /together larger than 1500 bytes/,
+    message: /total size of the artifacts exceeds 1500 bytes/,
   },
   "a directory that is over the limit when packed": {
     plant: async (f) => {
@@ -193,7 +193,7 @@ const invalid: Record<string, { plant: Plant; message: RegExp }> = {
       await f.makeDirectory(`${dir}/d`);
       await f.writeFile(`${dir}/d/zeros`, Buffer.alloc(2001));
     },
-    message: /artifact "d" holds more than 2000 bytes/,
+    message: /artifact "d" contains more than 2000 bytes/,
   },
   "a directory with too many entries": {
     plant: async (f) => {
@@ -206,7 +206,7 @@ const invalid: Record<string, { plant: Plant; message: RegExp }> = {
     plant: async (f) => {
       for (const path of ["d/1", "d/2", "d/3", "e/1", "e/2", "e/3"]) await f.makeDirectory(`${dir}/${path}`);
     },
-    message: /artifact "e" and those before it have together more than 5 files and directories; pack them/,
+    message: /artifact "e" and the preceding artifacts together have more than 5 files and directories; pack them/,
   },
   "a directory with too many entries in one place": {
     plant: async (f) => {
@@ -274,7 +274,7 @@ test("directories are counted together, each as it is packed", async () => {
   await plant("b");
   expect(await collect()).toHaveLength(2);
   await plant("c");
-  await expect(collect()).rejects.toThrow(/together larger than/);
+  await expect(collect()).rejects.toThrow(/total size of the artifacts exceeds/);
 });
 
 test("a file that grows while it is stored is cut off at the limit", async () => {

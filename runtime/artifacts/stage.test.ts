@@ -149,11 +149,11 @@ test("what another step staged is not replaced, unless it is the same", async ()
   );
   await s.files.writeFile(`${work}/x`, bytes("changed!"));
   await expect(stage(s, [{ ref: s.file, path: "x" }], { owner: "other" })).rejects.toThrow(
-    /a file with other content is there already/,
+    /a file with different content already exists/,
   );
   await s.files.writeFile(`${work}/tools/sub/data`, bytes("DATA"));
   await expect(stage(s, [{ ref: s.directory, path: "tools" }], { owner: "other" })).rejects.toThrow(
-    /a directory with other content/,
+    /a directory with different content/,
   );
   expect(await read(s.files, "x")).toBe("changed!");
   expect(await read(s.files, "tools/sub/data")).toBe("DATA");
@@ -165,7 +165,7 @@ test("a user's file of the same content is left as it is and does not become our
   await stage(s, [{ ref: s.file, path: "x" }]);
   expect(await s.files.stat(`${work}/x`)).toMatchObject({ mode: 0o600 });
   await s.files.writeFile(`${work}/x`, bytes("edited"));
-  await expect(stage(s, [{ ref: s.file, path: "x" }], { attempt: 2 })).rejects.toThrow(/other content/);
+  await expect(stage(s, [{ ref: s.file, path: "x" }], { attempt: 2 })).rejects.toThrow(/different content/);
   expect(await read(s.files, "x")).toBe("edited");
 });
 
@@ -173,28 +173,31 @@ type Plant = (s: Setup) => Promise<unknown>;
 const occupied: Record<string, { path?: string; directory?: boolean; plant: Plant; message: RegExp }> = {
   "a file of the user": {
     plant: ({ files }) => files.writeFile(`${work}/x`, bytes("mine")),
-    message: /a file with other content is there/,
+    message: /a file with different content already exists/,
   },
   "a file of the same size": {
     plant: ({ files }) => files.writeFile(`${work}/x`, bytes("THE FILE")),
-    message: /other content/,
+    message: /different content/,
   },
   "an empty directory": {
     plant: ({ files }) => files.makeDirectory(`${work}/x`),
-    message: /a directory with other content/,
+    message: /a directory with different content/,
   },
   "a directory for a directory": {
     directory: true,
     plant: ({ files }) => files.makeDirectory(`${work}/x/sub`),
-    message: /a directory with other content/,
+    message: /a directory with different content/,
   },
   "a file for a directory": {
     directory: true,
     plant: ({ files }) => files.writeFile(`${work}/x`, bytes("mine")),
-    message: /a file with other content/,
+    message: /a file with different content/,
   },
-  "a link": { plant: async ({ files }) => files.plant(`${work}/x`, "Symlink"), message: /a link with other content/ },
-  "a pipe": { plant: async ({ files }) => files.plant(`${work}/x`, "Other"), message: /something that is no file/ },
+  "a link": {
+    plant: async ({ files }) => files.plant(`${work}/x`, "Symlink"),
+    message: /a link with different content/,
+  },
+  "a pipe": { plant: async ({ files }) => files.plant(`${work}/x`, "Other"), message: /a special file/ },
   "a link as a parent": {
     path: "l/x",
     plant: async ({ files }) => files.plant(`${work}/l`, "Symlink"),
@@ -256,15 +259,15 @@ test("two inputs cannot have one path", async () => {
 const wrongRefs: Record<string, { change: (ref: ArtifactRef) => ArtifactRef; message: RegExp }> = {
   "a wrong digest": {
     change: (ref) => ({ ...ref, digest: `sha256:${"0".repeat(64)}` }),
-    message: /the bytes have digest sha256:/,
+    message: /the downloaded data has digest sha256:/,
   },
   "a smaller size": {
     change: (ref) => ({ ...ref, sizeBytes: ref.sizeBytes - 1 }),
-    message: /has 8 bytes, the reference says 7/,
+    message: /has 8 bytes, but its reference specifies 7/,
   },
   "a larger size": {
     change: (ref) => ({ ...ref, sizeBytes: ref.sizeBytes + 1 }),
-    message: /has 8 bytes, the reference says 9/,
+    message: /has 8 bytes, but its reference specifies 9/,
   },
   "an artifact that is gone": {
     change: (ref) => ({ ...ref, location: { filesystem: { path: "runs/producer/artifacts/gone" } } }),
@@ -321,7 +324,7 @@ test("an unsafe archive leaves nothing behind", async () => {
 test("bytes that were changed in the store are found out", async () => {
   const s = await setup();
   s.faults.read = (chunk, path) => (path.includes("/artifacts/dist") ? Buffer.from(chunk).fill(0x78) : chunk);
-  await expect(stage(s, [{ ref: s.file, path: "x" }])).rejects.toThrow(/the bytes have digest/);
+  await expect(stage(s, [{ ref: s.file, path: "x" }])).rejects.toThrow(/the downloaded data has digest/);
 });
 
 test("a store that sends more than it has announced is not believed, though the beginning is right", async () => {
@@ -332,7 +335,7 @@ test("a store that sends more than it has announced is not believed, though the 
     for (; pieces < 100; pieces++) yield bytes("the file");
   }
   const store = { ...honest, open };
-  await expect(stage({ files, store }, [{ ref: file, path: "x" }])).rejects.toThrow(/do not use them/);
+  await expect(stage({ files, store }, [{ ref: file, path: "x" }])).rejects.toThrow(/do not use this artifact/);
   expect([pieces, await files.stat(`${work}/x`)]).toEqual([1, undefined]);
 });
 

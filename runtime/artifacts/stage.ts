@@ -59,7 +59,9 @@ export async function stageInputs(
     const incoming = `${request.layout.inputs}/${index}`;
     try {
       if (store === undefined) {
-        throw new ArtifactInvalidError("the Runtime has no artifactStore; configure it with the store that contains the artifact");
+        throw new ArtifactInvalidError(
+          "the Runtime has no artifactStore; configure it with the store that contains the artifact",
+        );
       }
       if (taken.has(path)) throw new ArtifactInvalidError("another input has the same path; choose a different one");
       taken.add(path);

@@ -225,7 +225,7 @@ const hostile: Record<string, { archive: Buffer; message: RegExp; tree?: TreeLim
   },
   "zeros without end after the end": {
     archive: raw(tar(file("a")), Buffer.alloc(3_000_000)),
-    message: /padded without end/,
+    message: /too much trailing padding/,
   },
   "an extended header without end": {
     archive: raw(tarEntry({ path: "x", type: "ExtendedHeader", content: "x", size: 2 ** 30 })),
@@ -239,7 +239,7 @@ const hostile: Record<string, { archive: Buffer; message: RegExp; tree?: TreeLim
     ),
     message: /extended headers have more than/,
   },
-  "a wrong checksum": { archive: raw(damaged(tar(file("a")), 150)), message: /wrong checksum/ },
+  "a wrong checksum": { archive: raw(damaged(tar(file("a")), 150)), message: /incorrect checksum/ },
   "a number that no archive needs": {
     archive: tarGz({
       ...file("a"),

@@ -13,11 +13,11 @@ test("an interpreter by name, or a command word by word", () => {
 });
 
 const bad: Record<string, { args: string[]; says: string }> = {
-  "no socket": { args: ["--interpreter=bash"], says: "--socket=PATH is missing" },
-  "an empty socket": { args: ["--socket=", "--interpreter=bash"], says: "--socket=PATH is missing" },
+  "no socket": { args: ["--interpreter=bash"], says: "--socket=PATH is required" },
+  "an empty socket": { args: ["--socket=", "--interpreter=bash"], says: "--socket=PATH is required" },
   "nothing to run scripts": {
     args: ["--socket=/s"],
-    says: "--interpreter or --command is missing; interpreters are bash, python, node",
+    says: "--interpreter or --command is required; supported interpreters: bash, python, node",
   },
   "an unknown interpreter": { args: ["--socket=/s", "--interpreter=perl"], says: "unknown --interpreter=perl" },
   both: { args: ["--socket=/s", "--interpreter=bash", "--command=sh"], says: "not both" },

@@ -46,7 +46,7 @@ test("a command of the Runtime is used as it is, and checked", () => {
   const command = [`${directory}/both/python`, "-X", "dev"];
   expect(findInterpreter({ command }, "")).toEqual({ command });
   expect(findInterpreter({ command: ["/none/x"] }, "").problem).toBe(
-    "/none/x of spec.server.command is not in the image",
+    "/none/x from spec.server.command was not found in the image",
   );
   expect(findInterpreter({ command: [] }, "").problem).toBeDefined();
 });
@@ -127,12 +127,17 @@ const failures: Record<string, { error: Error; program: string; exitCode: number
     error: failure("ENOENT"),
     program: "DIR/windows",
     exitCode: 127,
-    says: "carriage return: save the file with Unix line ends",
+    says: "carriage return: save the file with Unix line endings",
   },
   "a program without permission": { error: failure("EACCES"), program: "x", exitCode: 126, says: "not executable" },
   "a file that is no program": { error: failure("ENOEXEC"), program: "x", exitCode: 126, says: "begins with #!" },
-  "too much to hand over": { error: failure("E2BIG"), program: "x", exitCode: 126, says: "128 KiB each item" },
-  "no room for a process": { error: failure("EAGAIN"), program: "x", exitCode: 126, says: "at its limit of processes" },
+  "too much to hand over": { error: failure("E2BIG"), program: "x", exitCode: 126, says: "128 KiB per item" },
+  "no room for a process": {
+    error: failure("EAGAIN"),
+    program: "x",
+    exitCode: 126,
+    says: "reached its process or memory limit",
+  },
   "anything else": { error: failure("EIO"), program: "x", exitCode: 126, says: "spawn EIO" },
 };
 

@@ -94,15 +94,22 @@ export function startFailure(error: unknown, argv: readonly string[], paths: Sea
     case "ENOENT":
       return { exitCode: 127, message: hidden(program, paths) ?? missing(program) };
     case "EACCES":
-      return { exitCode: 126, message: `${program} is not executable, or one of its parent directories is not accessible` };
+      return {
+        exitCode: 126,
+        message: `${program} is not executable, or one of its parent directories is not accessible`,
+      };
     case "ENOEXEC":
-      return { exitCode: 126, message: `${program} is neither an executable for this platform nor a script that begins with #!` };
+      return {
+        exitCode: 126,
+        message: `${program} is neither an executable for this platform nor a script that begins with #!`,
+      };
     case "ETXTBSY":
       return { exitCode: 126, message: `${program} cannot be executed because a process has it open for writing` };
     case "E2BIG":
       return {
         exitCode: 126,
-        message: "the arguments and environment variables exceed the kernel's size limit (128 KiB per item, and a limit on the total)",
+        message:
+          "the arguments and environment variables exceed the kernel's size limit (128 KiB per item, and a limit on the total)",
       };
     case "EAGAIN":
     case "ENOMEM":
@@ -132,7 +139,9 @@ function missing(program: string): string {
   const head = program.startsWith("/") ? headOf(program) : undefined;
   if (head === undefined || !head.startsWith("#!")) return `${program} was not found`;
   const [line = ""] = head.slice(2).split("\n");
-  const advice = line.endsWith("\r") ? "; the line ends with a carriage return: save the file with Unix line endings" : "";
+  const advice = line.endsWith("\r")
+    ? "; the line ends with a carriage return: save the file with Unix line endings"
+    : "";
   return `the interpreter in the first line of ${program}, ${JSON.stringify(line.trim())}, was not found${advice}`;
 }
 

@@ -71,7 +71,7 @@ test("what an executor that was killed hard left behind is gone before its succe
   expect(childrenOf(socketPath)).toHaveLength(1); // nothing but the end of a container would end them
   const second = await startTestExecutor(socketPath);
   expect(childrenOf(socketPath)).toEqual([]);
-  expect(second.log()).toContain("killed processes of an earlier executor");
+  expect(second.log()).toContain("killed processes left by a previous executor");
   client.close();
   await second.end("SIGTERM");
 });
@@ -107,7 +107,7 @@ test("an image without the interpreter is unhealthy with advice, and becomes hea
   const client = new GrpcExecutorClient(socketPath);
   expect(await client.health()).toMatchObject({
     healthy: false,
-    message: `${command} of spec.server.command is not in the image`,
+    message: `${command} from spec.server.command was not found in the image`,
   });
   await writeFile(command, "#!/bin/sh\n", { mode: 0o755 });
   expect(await client.health()).toMatchObject({ healthy: true, message: "" });
@@ -168,7 +168,7 @@ test("the socket is for user and group only", async () => {
 test("a path that is too long or taken by something else is refused with advice", async () => {
   await expect(inProcess(`${directory}/${"x".repeat(100)}`)).rejects.toThrow("use a shorter directory");
   await mkdir(`${directory}/taken`);
-  await expect(inProcess(`${directory}/taken`)).rejects.toThrow("is no socket");
+  await expect(inProcess(`${directory}/taken`)).rejects.toThrow("is not a socket");
   expect((await readdir(directory)).filter((name) => /^(taken|x+)\.pipes$/.test(name))).toEqual([]);
 });
 

@@ -277,10 +277,10 @@ const failures: Record<string, { over: Partial<ExecuteRequest>; exitCode: number
     exitCode: 127,
     says: "/none does not exist",
   },
-  "an argument larger than the kernel takes": {
+  "an argument exceed the kernel's size limit": {
     over: { args: ["true", "x".repeat(200_000)] },
     exitCode: 126,
-    says: "larger than the kernel takes",
+    says: "exceed the kernel's size limit",
   },
 };
 

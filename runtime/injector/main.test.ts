@@ -46,23 +46,25 @@ test("a repeated injection replaces what is there, half-written files included",
 test("an incomplete source is told before anything is copied", async () => {
   await using made = await world();
   await rm(join(made.source, "lib/ld.so"));
-  await expect(inject(made.source, made.target)).rejects.toThrow(/source has no lib\/ld.so: .*image of the platform/);
+  await expect(inject(made.source, made.target)).rejects.toThrow(
+    /source does not contain lib\/ld.so; .*kruntimes image/,
+  );
   expect(await filesBelow(made.target)).toEqual([]);
 });
 
 test("a target that is not mounted is told with what to do", async () => {
   await using made = await world();
   await expect(inject(made.source, join(made.target, "none"))).rejects.toThrow(
-    /none is no directory: mount the volume/,
+    /none is not a directory; mount the executor's volume/,
   );
 });
 
 test("the flag is needed and spelled as the pool writes it", async () => {
-  await expect(main([])).rejects.toThrow("kruntimes inject: --target is missing");
-  await expect(main(["--to=/x"])).rejects.toThrow(/flags are --target/);
+  await expect(main([])).rejects.toThrow("kruntimes inject: --target is required");
+  await expect(main(["--to=/x"])).rejects.toThrow(/valid flags: --target/);
 });
 
 test("the sources are no image", async () => {
   await using made = await world();
-  await expect(main([`--target=${made.target}`])).rejects.toThrow(/has no tini: inject works in the image/);
+  await expect(main([`--target=${made.target}`])).rejects.toThrow(/does not contain tini; inject works only in/);
 });

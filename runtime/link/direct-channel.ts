@@ -70,7 +70,8 @@ export function directChannel(socketPath: string, otherwise: Channel, clock: Clo
         message(body) {
           waitingBytes += body.length + overheadBytes;
           // The other end may be anybody's program. A part that waits would keep the whole of what was read with it.
-          if (waitingBytes > mostWaitingBytes) fail({ code: status.RESOURCE_EXHAUSTED, details: "too much data is waiting to be read" });
+          if (waitingBytes > mostWaitingBytes)
+            fail({ code: status.RESOURCE_EXHAUSTED, details: "too much data is waiting to be read" });
           else waiting.push(waiting.length > 0 && 2 * body.length < body.buffer.byteLength ? copyOf(body) : body);
           wake();
         },

@@ -77,7 +77,8 @@ export class FrameReader {
     if (bytes.byteLength < at + lengthBytes) return at + lengthBytes;
     const head = bytes.readUInt32BE(at);
     const body = bytes.readUInt32BE(at + 4);
-    if (head > maxHeadBytes) throw new MalformedFrameError(`the frame header has ${head} bytes; the limit is ${maxHeadBytes}`);
+    if (head > maxHeadBytes)
+      throw new MalformedFrameError(`the frame header has ${head} bytes; the limit is ${maxHeadBytes}`);
     if (body > this.#maxBodyBytes) {
       throw new MalformedFrameError(`the frame body has ${body} bytes; the limit is ${this.#maxBodyBytes}`);
     }

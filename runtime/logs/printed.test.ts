@@ -35,7 +35,7 @@ test("events have to come again from the one in which the open line began", asyn
   ]).toEqual([1, 1, 1, 3, 5]);
   await take(5, 6, "\n");
   expect(lines()).toEqual(["a", "bc", "d"]);
-  await expect(take(6, 8, "gap")).rejects.toThrow("event 6 begins at byte 8, and not 7");
+  await expect(take(6, 8, "gap")).rejects.toThrow("event 6 begins at byte 8, but byte 7 was expected");
 });
 
 test("lines stay whole when each event of a program that prints a lot ends within one", async () => {

@@ -59,7 +59,9 @@ export class Printed {
     const { stream, bytes, offset, seq } = event;
     const expected = this.#ends.get(stream) ?? offset;
     if (offset !== expected) {
-      throw new Error(`the runtime server reported that output event ${seq} begins at byte ${offset}, but byte ${expected} was expected`);
+      throw new Error(
+        `the runtime server reported that output event ${seq} begins at byte ${offset}, but byte ${expected} was expected`,
+      );
     }
     this.#ends.set(stream, offset + bytes.byteLength);
     this.#together.push(event);

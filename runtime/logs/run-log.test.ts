@@ -124,7 +124,7 @@ test("drops of a program that ends are told", async () => {
   await log.end();
   expect(lines()).toEqual([
     "stdout: 12345678",
-    "system: 2 records (13 bytes) were dropped: the output was faster than 1 bytes a second",
+    "system: 2 records (13 bytes) were dropped: the output was faster than 1 bytes per second",
     "end",
   ]);
 });

@@ -74,7 +74,7 @@ const bad: Record<string, { file: Buffer; reason: string; message: RegExp }> = {
   "a block that does not end": {
     file: bytes("b=1\na<<EOF\n1\nEOF2\n"),
     reason: "OutputsInvalid",
-    message: /line 2: no later line is exactly "EOF"/,
+    message: /line 2: the closing delimiter "EOF" was not found/,
   },
   "bytes that are not UTF-8": {
     file: bytes("a=1\nb=", [0xff], "\n"),
@@ -88,7 +88,7 @@ const bad: Record<string, { file: Buffer; reason: string; message: RegExp }> = {
   "65 keys": {
     file: bytes(lines(65)),
     reason: "OutputsTooLarge",
-    message: /line 65: "k64" is one key more than the 64/,
+    message: /line 65: the key "k64" exceeds the limit of 64/,
   },
   "a key of 129 bytes": {
     file: bytes(`${key(129)}=1`),

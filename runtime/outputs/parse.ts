@@ -145,7 +145,11 @@ function invalid(line: number, what: string): Refusal {
 }
 
 function tooLarge(line: number, what: string): Refusal {
-  return { ok: false, reason: "OutputsTooLarge", message: `outputs line ${line}: ${what}; use an artifact for larger data` };
+  return {
+    ok: false,
+    reason: "OutputsTooLarge",
+    message: `outputs line ${line}: ${what}; use an artifact for larger data`,
+  };
 }
 
 /** Short enough for a message, and without characters that garble it. */

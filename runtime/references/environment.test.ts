@@ -53,16 +53,16 @@ test.each(Object.entries(found))("found: %s", async (_, { env, value, isSecret }
 const missing: Record<string, { env: EnvVar; says: string }> = {
   "a key": { env: secret("user"), says: "Secret db has no key user; add it" },
   "a key of a ConfigMap": { env: config("colour"), says: "ConfigMap settings has no key colour; add it" },
-  "an object": { env: secret("k", { name: "later" }), says: "there is no Secret later with a key k; create it" },
+  "an object": { env: secret("k", { name: "later" }), says: "Secret later with key k was not found; create it" },
   "a place in the list of the Runtime": {
     env: secret("k", { name: "other" }),
-    says: "Secret other is not for Runs of Runtime bash; add it to spec.secrets of the Runtime",
+    says: "Secret other is not available to Runs of Runtime bash; add it to spec.secrets of the Runtime",
   },
   "a place in the list, also when it is optional": {
     env: config("k", { name: "db", optional: true }),
-    says: "ConfigMap db is not for Runs of Runtime bash; add it to spec.configMaps of the Runtime",
+    says: "ConfigMap db is not available to Runs of Runtime bash; add it to spec.configMaps of the Runtime",
   },
-  "a value without a zero byte": { env: secret("zero"), says: "it holds a zero byte; store it as base64 text" },
+  "a value without a zero byte": { env: secret("zero"), says: "it contains a NUL byte; store it as base64 text" },
   "a value that is text": { env: secret("latin"), says: "it is not UTF-8 text; store it as base64 text" },
   "a value that fits": { env: secret("large"), says: "it has 131072 bytes, more than 131069" },
 };

@@ -48,7 +48,7 @@ const bad: Record<string, { url: string; values: Record<string, string>; says: s
   "no Secret": {
     url: https,
     values: {},
-    says: "there is no Secret git with a key token, which a repository over https",
+    says: "Secret git is missing or has no key token, which an HTTPS repository",
   },
   "a user without a password": { url: https, values: { username: "ada" }, says: "has no value for key token" },
   "an empty password": { url: https, values: { password: "" }, says: "has no value for key password" },
@@ -57,7 +57,7 @@ const bad: Record<string, { url: string; values: Record<string, string>; says: s
   "no key": {
     url: ssh,
     values: { known_hosts: "h" },
-    says: "no value for key ssh-privatekey, which a repository over ssh",
+    says: "no value for key ssh-privatekey, which an SSH repository",
   },
   "no hosts": { url: ssh, values: { "ssh-privatekey": "K" }, says: "ssh-keyscan" },
   "empty hosts": { url: ssh, values: { "ssh-privatekey": "K", known_hosts: "" }, says: "key known_hosts" },

@@ -28,7 +28,8 @@ export function gitCredentials(repoURL: string, secret: string, data: ReferenceD
     const value = data.get(key);
     if (value !== undefined && value.byteLength > 0) return value;
     const what = parseGitUrl(repoURL).transport === "ssh" ? "an SSH repository" : "an HTTPS repository";
-    const state = data.size === 0 ? `Secret ${secret} is missing or has no key` : `Secret ${secret} has no value for key`;
+    const state =
+      data.size === 0 ? `Secret ${secret} is missing or has no key` : `Secret ${secret} has no value for key`;
     throw new MissingReferenceError(`${state} ${key}, which ${what} needs; ${advice[key]}`);
   };
   if (parseGitUrl(repoURL).transport === "ssh") {

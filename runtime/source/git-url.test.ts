@@ -20,7 +20,7 @@ test.each([
   ["http://example.com/a", /uses http:\/\//],
   ["git://example.com/a", /uses git:\/\//],
   ["ftp://example.com/a", /uses ftp:\/\//],
-  ["file:///etc", /names a file of the agent/],
+  ["file:///etc", /refers to a local file/],
   ["ext::sh -c id", /spaces/],
   ["ext::id", /not allowed|not a URL/],
   ["https://user:secret@example.com/a", /contains credentials/],

@@ -82,7 +82,7 @@ test("a ref that does not exist is told, with what is needed for a short commit 
   await expect(fetching("nope", await fresh())).rejects.toThrow(
     /could not fetch nope: .*nope.*needs source.credentialsSecretName/s,
   );
-  await expect(fetching(first.slice(0, 8), await fresh())).rejects.toThrow(/a commit needs its full id/);
+  await expect(fetching(first.slice(0, 8), await fresh())).rejects.toThrow(/by its full SHA/);
   await expect(fetching("nope", await fresh())).rejects.toBeInstanceOf(SourceFailedError);
 });
 
@@ -94,7 +94,7 @@ test("a repository that does not exist is told", async () => {
 
 test("file URLs are for tests only", async () => {
   await expect(fetcher({ allowFileUrls: false }).fetch({ url: url(), directory: await fresh() })).rejects.toThrow(
-    /names a file of the agent/,
+    /refers to a local file/,
   );
 });
 
@@ -166,7 +166,7 @@ test("a program that writes to the volume during the fetch has no command run by
   const url = `ssh://git@example.com${repository}`;
   const credentials = secret(url, { "ssh-privatekey": "KEY", known_hosts: "example.com ...\n" });
   const fetching = fetcher({ environment }).fetch({ url, credentials, directory });
-  await expect(fetching).rejects.toThrow(/cannot be put in its place: .*exists already/);
+  await expect(fetching).rejects.toThrow(/could not move the checkout to its destination: .*already exists/);
   expect(await readdir(base)).not.toContain("taken-over");
   expect(await readdir(directory), "what was there is left alone").toContain(".git");
 });
@@ -298,7 +298,7 @@ test("a server that does not answer is given up", async () => {
   const credentials = secret(url, { "ssh-privatekey": "K", known_hosts: "example.com ..." });
   const request = { url, credentials, directory: await fresh() };
   await expect(fetcher({ environment, fetchTimeoutMs: 200 }).fetch(request)).rejects.toThrow(
-    /could not fetch HEAD: it took too long/,
+    /could not fetch HEAD: git timed out/,
   );
   await expect.poll(() => processes("sleep", forever(2))).toEqual([]);
 });

@@ -117,7 +117,7 @@ export class MemoryFiles implements Files {
   async createLink(path: string, target: string): Promise<void> {
     const { parent, leaf } = splitLeaf(this.root, path);
     const { children } = this.#directory(parent);
-    if (children.has(key(leaf))) throw fail("Exists", path, "exists already");
+    if (children.has(key(leaf))) throw fail("Exists", path, "already exists");
     children.set(key(leaf), { ...this.#node("Symlink", 0o777), target });
   }
 
@@ -190,7 +190,7 @@ export class MemoryFiles implements Files {
   async createFile(path: string, mode: number): Promise<FileWriter> {
     const { parent, leaf } = splitLeaf(this.root, path);
     const { children } = this.#directory(parent);
-    if (children.has(key(leaf))) throw fail("Exists", path, "exists already");
+    if (children.has(key(leaf))) throw fail("Exists", path, "already exists");
     const node = this.#node("File", mode);
     children.set(key(leaf), node);
     return {

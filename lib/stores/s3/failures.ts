@@ -67,7 +67,11 @@ const failures: readonly Failure[] = [
     isFinal: false,
     says: (from) => `reports that the token has expired; renew ${from}`,
   },
-  { codes: /^RequestTimeTooSkewed$/, isFinal: false, says: () => "reports that its clock differs from the node's clock; synchronize both clocks" },
+  {
+    codes: /^RequestTimeTooSkewed$/,
+    isFinal: false,
+    says: () => "reports that its clock differs from the node's clock; synchronize both clocks",
+  },
   {
     codes: /^(BadDigest|XAmzContent(SHA256|Checksum)Mismatch)$/,
     isFinal: false,

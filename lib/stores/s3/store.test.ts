@@ -70,8 +70,8 @@ describe("faults", () => {
     ["KMS throttling", refusal(400, "KMS.ThrottlingException"), true, /request quota of KMS/],
     ["a full quota", refusal(403, "QuotaExceeded"), false, /is full; raise its quota/],
     ["an expired token", refusal(400, "ExpiredToken"), true, /has expired; renew Secret s3/],
-    ["a wrong digest", "damage", true, /got other bytes than were sent/],
-    ["resets", "reset", true, /does not answer as it should/],
+    ["a wrong digest", "damage", true, /received corrupted data/],
+    ["resets", "reset", true, /did not respond as expected/],
   ])("%s is told with what to do, and leaves no upload open", async (_, fault, heals, message) => {
     s3.fail("UploadPart", fault);
     const error = await failureOf(put(open(), twoParts));
@@ -248,7 +248,7 @@ describe("credentials", () => {
     const pair = loopbackCertificate(Date.now(), systemRandom);
     await using own = await ScriptedS3.start(pair);
     const spec = { bucket, endpoint: own.endpoint };
-    await expect(put(open({ spec }))).rejects.toThrow("give its authority in caBundle");
+    await expect(put(open({ spec }))).rejects.toThrow("set caBundle");
     await put(open({ spec: { ...spec, caBundle: pair.cert } }));
     expect(own.objects.has(key)).toBe(true);
   });

@@ -11,17 +11,25 @@ const refused: Record<string, { type: string; body: string; says: RegExp }> = {
   "YAML that is nested without end": {
     type: "application/yaml",
     body: "- ".repeat(20_000),
-    says: /no YAML: .*nested too deeply/,
+    says: /not valid YAML: .*nested too deeply/,
   },
-  "lists without end": { type: "application/yaml", body: "[".repeat(20_000), says: /no YAML: .*nested too deeply/ },
+  "lists without end": {
+    type: "application/yaml",
+    body: "[".repeat(20_000),
+    says: /not valid YAML: .*nested too deeply/,
+  },
   "JSON without end": {
     type: "application/json",
     body: `{"a": "\\"]]", "b": ${"[".repeat(5000)}${"]".repeat(5000)}}`,
     says: /exceeded max depth/,
   },
-  "a key that is a list": { type: "application/yaml", body: "? ".repeat(400), says: /no YAML: .*keys must be strings/ },
-  "an infinity of YAML": { type: "application/yaml", body: "a: -.inf", says: /no YAML: the number -Infinity/ },
-  "no number of YAML": { type: "application/yaml", body: "a: {b: .NaN}", says: /no YAML: the number NaN/ },
+  "a key that is a list": {
+    type: "application/yaml",
+    body: "? ".repeat(400),
+    says: /not valid YAML: .*keys must be strings/,
+  },
+  "an infinity of YAML": { type: "application/yaml", body: "a: -.inf", says: /not valid YAML: the number -Infinity/ },
+  "no number of YAML": { type: "application/yaml", body: "a: {b: .NaN}", says: /not valid YAML: the number NaN/ },
 };
 
 test.each(Object.entries(refused))("%s is refused, and not stored as null", (_, { type, body, says }) => {

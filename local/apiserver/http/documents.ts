@@ -77,7 +77,8 @@ function openApiV2Answer(accept = ""): HttpAnswer {
 
 function openApiAnswer(openApi: OpenApi, key: string): HttpAnswer {
   const document = openApi.document(key);
-  if (document === undefined) throw noSuchResource(`OpenAPI document ${key} not found; /openapi/v3 lists the documents`);
+  if (document === undefined)
+    throw noSuchResource(`OpenAPI document ${key} not found; /openapi/v3 lists the documents`);
   // The address names the content, so nobody has to ask for it twice.
   const headers = {
     "content-type": "application/json",

@@ -113,7 +113,7 @@ test("YAML goes in and comes out", async () => {
   expect(made).toMatchObject({ code: 201, headers: { "content-type": "application/yaml" } });
   expect(parse(made.body as string)).toMatchObject({ kind: "Widget", spec: { size: 3 } });
   const broken = await send("POST", widgets, "a: b: c", { "content-type": "application/yaml" });
-  expect(json(broken)).toMatchObject({ code: 400, message: expect.stringContaining("the body is no YAML") });
+  expect(json(broken)).toMatchObject({ code: 400, message: expect.stringContaining("the body is not valid YAML") });
 });
 
 test("objects and lists are shown as tables with the columns of their definition", async () => {

@@ -145,7 +145,7 @@ test("a port on which nothing listens is told", async () => {
   const connection = await forwardPort(transport, pod, 81);
   await expect(buffer(connection)).rejects.toMatchObject({
     name: "TransportError",
-    message: expect.stringContaining("the port does not answer"),
+    message: expect.stringContaining("could not connect to the port"),
   });
 });
 
@@ -206,7 +206,7 @@ const refusals: Record<string, { open: () => Promise<unknown>; code: number; say
     code: 404,
     says: 'pods "x" not found',
   },
-  "a port that is none": { open: () => forwardPort(transport, pod, 70_000), code: 400, says: "ports is one port" },
+  "a port that is none": { open: () => forwardPort(transport, pod, 70_000), code: 400, says: "must be a single port" },
 };
 
 test.each(Object.entries(refusals))("refused: %s", async (_, { open, code, says }) => {
@@ -244,5 +244,5 @@ test.each(Object.entries(upgrades))("refused with a Status: %s", async (_, { upg
 
 test("a transport without a wire says so", async () => {
   const none = memoryTransport({ handle: async () => ({}), watch: async () => (async function* () {})() }, systemClock);
-  await expect(forwardPort(none, pod, 80)).rejects.toThrow("over HTTP only");
+  await expect(forwardPort(none, pod, 80)).rejects.toThrow("requires an HTTP connection");
 });

@@ -44,7 +44,9 @@ async function accept(options: PortForwardOptions, { path, query, incoming }: Up
   }
   const [, namespace, pod] = form.exec(path) ?? [];
   if (namespace === undefined || pod === undefined) {
-    throw new StatusError(failure(404, "NotFound", `${path} does not support connection upgrades; only pods/portforward does`));
+    throw new StatusError(
+      failure(404, "NotFound", `${path} does not support connection upgrades; only pods/portforward does`),
+    );
   }
   const offered = (incoming.headers["sec-websocket-protocol"] ?? "").split(",").map((one) => one.trim());
   if (incoming.headers.upgrade?.toLowerCase() !== "websocket" || !offered.includes(protocol)) {
@@ -54,7 +56,9 @@ async function accept(options: PortForwardOptions, { path, query, incoming }: Up
   const ports = query.getAll("ports");
   const port = /^\d{1,5}$/.test(ports[0] ?? "") ? Number(ports[0]) : 0;
   if (ports.length !== 1 || port < 1 || port > 65_535) {
-    throw new StatusError(failure(400, "BadRequest", `ports must be a single port from 1 to 65535, not ${ports.join(",")}`));
+    throw new StatusError(
+      failure(400, "BadRequest", `ports must be a single port from 1 to 65535, not ${ports.join(",")}`),
+    );
   }
   return {
     path: await options.resolve(decodeURIComponent(namespace), decodeURIComponent(pod), port),

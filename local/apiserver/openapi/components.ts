@@ -52,7 +52,10 @@ function customSchema(source: SchemaSource, metadata: string): Schema {
         description: "The API version of this object.",
       },
       kind: source.properties?.kind ?? { type: "string", description: "Kind of this object." },
-      metadata: { description: own?.description ?? "Standard object metadata, such as the name and labels.", allOf: [ref(metadata)] },
+      metadata: {
+        description: own?.description ?? "Standard object metadata, such as the name and labels.",
+        allOf: [ref(metadata)],
+      },
     },
   };
 }

@@ -14,7 +14,10 @@ const query = (name: string, description: string, type = "string"): Schema => ({
 
 const writing = [
   query("dryRun", "`All` validates the request without storing anything."),
-  query("fieldValidation", "How to treat unknown fields: `Strict` rejects them, `Warn` (the default) reports them, and `Ignore` drops them."),
+  query(
+    "fieldValidation",
+    "How to treat unknown fields: `Strict` rejects them, `Warn` (the default) reports them, and `Ignore` drops them.",
+  ),
 ];
 const listing = [
   query("labelSelector", "Only objects whose labels match."),

@@ -125,7 +125,7 @@ test.each(Object.entries(cases))("%s", (_sentence, { current, patch, result }) =
 
 test.each(
   Object.entries({
-    "a patch that is no object": { patch: [], message: "a strategic merge patch of an object is an object" },
+    "a patch that is no object": { patch: [], message: "a strategic merge patch must be an object" },
     "an unknown directive": { patch: { spec: { $patch: "drop" } }, message: 'unknown patch type "drop"' },
     "an item without its merge key": {
       patch: { spec: { containers: [{ image: "x" }] } },
@@ -133,15 +133,15 @@ test.each(
     },
     "an item that is no object": {
       patch: { spec: { containers: ["a"] } },
-      message: "containers: items of this list are objects",
+      message: "containers: items of this list must be objects",
     },
     "an order that is no list": {
       patch: { spec: { "$setElementOrder/containers": "a", containers: [] } },
-      message: "$setElementOrder/containers is a list",
+      message: "$setElementOrder/containers must be a list",
     },
     "keys to retain that are no list": {
       patch: { spec: { $retainKeys: "a" } },
-      message: "$retainKeys is a list of names",
+      message: "$retainKeys must be a list of names",
     },
   }),
 )("%s is refused", (_sentence, { patch, message }) => {

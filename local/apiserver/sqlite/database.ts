@@ -106,7 +106,9 @@ function open(file: string): DatabaseSync {
     database.exec("PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
     const found = Number(database.prepare("PRAGMA user_version").get()?.user_version ?? 0);
     if (found > formatVersion) {
-      throw new Error(`it has format version ${found}, but this version of kruntimes supports only versions up to ${formatVersion}`);
+      throw new Error(
+        `it has format version ${found}, but this version of kruntimes supports only versions up to ${formatVersion}`,
+      );
     }
     if (found === 0) {
       database.exec(`

@@ -105,7 +105,9 @@ test("changes that come together share a commit, and are settled with it", async
 test("a file that is no database, or of a newer form, is refused with what to do", () => {
   const file = newFile();
   writeFileSync(file, "no database at all, but long enough to have a header of the wrong kind".repeat(10));
-  expect(() => openDatabase(file)).toThrow(/cannot be opened: file is not a database\. Use the version that made it/);
+  expect(() => openDatabase(file)).toThrow(
+    /cannot be opened: file is not a database\. Use the version of kruntimes that created/,
+  );
 });
 
 /** A storage whose file fails as long as there is an error. */
@@ -145,7 +147,7 @@ test("while the disk is full new objects are refused, and others go on and go on
   const settled = storage.settled();
   commits.shift()?.();
   await settled;
-  expect(() => storage.put("things", draft("y"))).toThrow("the disk of the cluster is full");
+  expect(() => storage.put("things", draft("y"))).toThrow("disk is full");
   storage.put("things", draft("x", 2));
   storage.delete(key("x"));
   commits.shift()?.();

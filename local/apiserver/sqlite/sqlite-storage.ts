@@ -52,7 +52,9 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
       // Tried again when there is room.
       if (error instanceof DiskFullError) return;
       const why = errorMessage(error);
-      broken = new Error(`the state of the local cluster cannot be written: ${why}; the cluster is stopping`, { cause: error });
+      broken = new Error(`the state of the local cluster cannot be written: ${why}; the cluster is stopping`, {
+        cause: error,
+      });
       throw broken;
     }
     const { resolve } = pending;

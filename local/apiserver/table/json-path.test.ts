@@ -32,5 +32,5 @@ test.each([
 });
 
 test.each([".a[", "a.b", '.a[?(@.b=~"c")]', "."])("refuses %s and says where", (path) => {
-  expect(() => compileJsonPath(path)).toThrow(/JSONPath .* cannot be read from/);
+  expect(() => compileJsonPath(path)).toThrow(/cannot parse JSONPath|JSONPath .* must start with a field/);
 });

@@ -135,7 +135,7 @@ const refused: Record<string, { type: string; body: unknown; code: number; messa
     type: "application/json-patch+json",
     body: {},
     code: 400,
-    message: "error decoding patch: a JSON patch is an array",
+    message: "error decoding patch: a JSON patch must be an array",
   },
   "a merge patch that takes the kind away": {
     type: "application/merge-patch+json",

@@ -290,7 +290,7 @@ test("closing the server ends all watches; later requests are lost", async () =>
 test("a watch is opened as a stream and nothing else is", async () => {
   const { server, open } = start();
   expect((await refusal(server.handle({ method: "GET", path, query: { watch: "true" } }))).message).toContain(
-    "open it as one",
+    "must be opened as a stream",
   );
   expect((await refusal(server.watch({ method: "DELETE", path }) as Promise<unknown>)).message).toContain(
     "only GET requests",

@@ -24,7 +24,13 @@ export function parseArtifactRequest(url: string): ArtifactRequest {
   const run = searchParams.get("run");
   const workflowRun = searchParams.get("workflowRun");
   if ((run === null) === (workflowRun === null)) {
-    throw new StatusError(failure(400, "BadRequest", "set exactly one of the query parameters run and workflowRun to the object that lists the artifact"));
+    throw new StatusError(
+      failure(
+        400,
+        "BadRequest",
+        "set exactly one of the query parameters run and workflowRun to the object that lists the artifact",
+      ),
+    );
   }
   const holder =
     run === null ? { kind: "WorkflowRun" as const, name: workflowRun ?? "" } : { kind: "Run" as const, name: run };

@@ -160,24 +160,32 @@ const refusals: Record<
   "a Run that does not exist": {
     path: () => path("?run=x"),
     code: 404,
-    says: "there is no Run x in namespace default",
+    says: 'Run "x" not found in namespace default',
   },
-  "a holder that is not named": { path: () => path(""), code: 400, says: "exactly one of run and workflowRun" },
-  "two holders": { path: () => path("?run=a&workflowRun=b"), code: 400, says: "exactly one of run and workflowRun" },
+  "a holder that is not named": {
+    path: () => path(""),
+    code: 400,
+    says: "exactly one of the query parameters run and workflowRun",
+  },
+  "two holders": {
+    path: () => path("?run=a&workflowRun=b"),
+    code: 400,
+    says: "exactly one of the query parameters run and workflowRun",
+  },
   "a path out of the store": {
     path: () => `/runs/${uid}/artifacts/..%2f..%2fowner.json?run=build`,
     code: 404,
     says: "/runs/<uid>/artifacts/<name>",
   },
   "a path that is none": { path: () => "/", code: 404, says: "/runs/<uid>/artifacts/<name>" },
-  writing: { method: "PUT", code: 405, says: "read with GET, not PUT" },
+  writing: { method: "PUT", code: 405, says: "PUT is not allowed; use GET" },
   "a part after the end": { headers: { range: "bytes=1000-" }, code: 416, says: "has 1000 bytes" },
-  "another digest than expected": { headers: { "if-match": '"sha256:00"' }, code: 412, says: "has another digest" },
+  "another digest than expected": { headers: { "if-match": '"sha256:00"' }, code: 412, says: "has a different digest" },
   "bytes that are gone from the store": { before: () => store.delete(uid), code: 404, says: "nothing is stored" },
   "bytes that were replaced behind the reference": {
     before: () => put("dist.bin", Buffer.from("shorter")),
     code: 500,
-    says: "the store has 7 bytes of artifact dist.bin, its reference says 1000",
+    says: "artifact dist.bin has 7 bytes in the store, but its reference specifies 1000",
   },
   "a store that is down": {
     before: async () => {

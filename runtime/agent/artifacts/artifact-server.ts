@@ -73,7 +73,9 @@ export function createArtifactServer(
 
 async function respond(deps: ArtifactServerDeps, request: ArtifactHttpRequest): Promise<ArtifactHttpResponse> {
   if (request.method !== "GET" && request.method !== "HEAD") {
-    throw new StatusError(failure(405, "MethodNotAllowed", `method ${request.method} is not allowed; use GET to read artifacts`));
+    throw new StatusError(
+      failure(405, "MethodNotAllowed", `method ${request.method} is not allowed; use GET to read artifacts`),
+    );
   }
   const asked = parseArtifactRequest(request.url);
   const ref = await recordedRef(deps, asked, request.signal);

@@ -23,7 +23,8 @@ export function collectionMarks(
 ): Collections {
   const markOf = (id: ExecutionId) => `${prefix}${executionKey(id).replaceAll("/", "-")}`;
   // Marks are for a rare case: without them artifacts are stored all the same.
-  const isTrouble = (error: unknown) => deps.logger.warn("could not record which Runs are uploading artifacts", { error });
+  const isTrouble = (error: unknown) =>
+    deps.logger.warn("could not record which Runs are uploading artifacts", { error });
   const blamed = blame().catch((error: unknown): ReadonlySet<string> => {
     isTrouble(error);
     return new Set();

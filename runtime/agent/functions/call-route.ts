@@ -50,7 +50,10 @@ async function answer(
     return refuse(response, failure(409, "Conflict", "the function is not ready on this Pod"));
   const body = await bodyOf(request);
   if (body === undefined) {
-    return refuse(response, failure(413, "RequestEntityTooLarge", `the request body exceeds the limit of ${maxCallBytes} bytes`));
+    return refuse(
+      response,
+      failure(413, "RequestEntityTooLarge", `the request body exceeds the limit of ${maxCallBytes} bytes`),
+    );
   }
   const { [callIdHeader]: id = "", "content-type": contentType } = request.headers;
   const call: FunctionCall = {

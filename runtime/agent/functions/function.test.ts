@@ -63,7 +63,7 @@ test.each([
 
 test.each([
   [{ "other.sh": "" }, "the source has no file app"],
-  [{ "app.sh": "", "app.py": "" }, "the source has app.py and app.sh"],
+  [{ "app.sh": "", "app.py": "" }, "the source contains app.py and app.sh"],
   [{ "app.sh": "other() { :; }" }, "the handler cannot be loaded"],
 ])("with the files %j it does not open", async (sources, why) => {
   const { service } = await functionOf(sources);

@@ -60,7 +60,9 @@ export async function findHandler(files: Files, directory: string, handler: stri
   }
   if (other !== undefined) {
     const names = found.map(({ file }) => file).join(" and ");
-    throw new HandlerNotFoundError(`the module ${module} is ambiguous, because the source contains ${names}; rename all but one of these files`);
+    throw new HandlerNotFoundError(
+      `the module ${module} is ambiguous, because the source contains ${names}; rename all but one of these files`,
+    );
   }
   const { program, interpreter } = only.language;
   // With a workspace, a Git source is not in the working directory.

@@ -229,8 +229,7 @@ export class WorkerPool {
   #recordCrash(): void {
     if (this.#closed !== undefined) return;
     const delayMs = this.#backoff.recordCrash();
-    if (delayMs > 0)
-      this.#deps.logger.warn("function workers keep crashing; delaying the next start", { delayMs });
+    if (delayMs > 0) this.#deps.logger.warn("function workers keep crashing; delaying the next start", { delayMs });
   }
 
   #finishCall(one: StartedWorker): void {
@@ -250,7 +249,10 @@ export class WorkerPool {
     const { maxCalls = Number.POSITIVE_INFINITY, maxMemoryBytes = Number.POSITIVE_INFINITY } = this.#deps.settings;
     const { calls, memoryBytes } = one.worker;
     if (calls >= maxCalls || memoryBytes > maxMemoryBytes) {
-      this.#discard(one, calls >= maxCalls ? `it has handled ${calls} calls` : `it has used ${memoryBytes} bytes of memory`);
+      this.#discard(
+        one,
+        calls >= maxCalls ? `it has handled ${calls} calls` : `it has used ${memoryBytes} bytes of memory`,
+      );
       return;
     }
     const [next] = this.#waiting;
@@ -274,7 +276,8 @@ export class WorkerPool {
         this.#deps.logger.info("replacing a function worker", { reason });
         this.#replace();
       },
-      (error: unknown) => this.#deps.logger.warn("could not stop a function worker; it may still be running", { error }),
+      (error: unknown) =>
+        this.#deps.logger.warn("could not stop a function worker; it may still be running", { error }),
     );
   }
 

@@ -172,7 +172,7 @@ describe.each([
       message: expect.stringMatching(/cannot be loaded: .*nothing.of.that.name/),
     });
     expect(await failure((await load(source.double, "other")).ready())).toMatchObject({
-      message: expect.stringMatching(/no function .other/),
+      message: expect.stringMatching(/(no function|not export a function named) .other/),
     });
   });
 

@@ -78,7 +78,10 @@ export class ShellLink implements Worker {
       return [bytes.subarray(0, at), Number(bytes.toString("latin1", at + end.byteLength))] as const;
     });
     if (exitCode !== 0) {
-      throw new CallFailedError("HandlerFailed", `the function exited with code ${exitCode}; check its log for details`);
+      throw new CallFailedError(
+        "HandlerFailed",
+        `the function exited with code ${exitCode}; check its log for details`,
+      );
     }
     const contentType = isUtf8(body) ? "text/plain; charset=utf-8" : "application/octet-stream";
     return { answer: { contentType, body }, free: Promise.resolve() };

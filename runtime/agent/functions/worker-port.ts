@@ -50,7 +50,9 @@ export async function listenForWorkers(path: string, maxAnswerBytes: number, clo
 
   async function admit(link: WorkerLink): Promise<void> {
     const late = new AbortController();
-    void sleep(clock, helloMs, late.signal).then(() => late.signal.aborted || link.close("the worker did not identify itself in time"));
+    void sleep(clock, helloMs, late.signal).then(
+      () => late.signal.aborted || link.close("the worker did not identify itself in time"),
+    );
     const { worker, secret } = await link.hello().catch(() => ({ worker: "", secret: "" })); // it left
     late.abort();
     const known = expected.get(worker);

@@ -74,7 +74,9 @@ export class AttemptLog {
     const log = this.open(id, await this.#sharedMasks(run));
     if (recalled !== undefined) await log.system("the agent restarted; earlier records are in its previous log");
     if (recalled?.isComplete === false) {
-      await log.system("a Secret that this Run uses is no longer available; if the program prints its value, the value will not be masked");
+      await log.system(
+        "a Secret that this Run uses is no longer available; if the program prints its value, the value will not be masked",
+      );
     }
     return log;
   }

@@ -44,7 +44,8 @@ export class LogKeeper {
       this.#isSpoolFailing = false;
     } catch (error) {
       // Readers see the gap by the numbers of the records.
-      if (!this.#isSpoolFailing) logger.warn("could not buffer log records for the artifact store", { ...target, error });
+      if (!this.#isSpoolFailing)
+        logger.warn("could not buffer log records for the artifact store", { ...target, error });
       this.#isSpoolFailing = true;
     }
   };
@@ -93,7 +94,9 @@ export class LogKeeper {
   async #store(target: LogTarget, life: AbortSignal): Promise<void> {
     const { clock, random, spool, store, budgetBytes } = this.#deps;
     const late = new AbortController();
-    const cancel = clock.after(patienceMs, () => late.abort(new Error("the upload to the store did not finish within ten minutes")));
+    const cancel = clock.after(patienceMs, () =>
+      late.abort(new Error("the upload to the store did not finish within ten minutes")),
+    );
     const signal = AbortSignal.any([life, late.signal]);
     const put = async () => {
       const log = await this.open(target);

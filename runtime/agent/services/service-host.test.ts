@@ -8,9 +8,9 @@ const quiet: SeenService = { drain: undefined, isFinalizing: false, busy: 0, alo
 
 test.each([
   ["it has no limits", {}, 1e9, undefined],
-  ["nobody is connected for its lease", { leaseMs: 60_000 }, 61_000, "nobody was connected for 1m0s"],
+  ["nobody is connected for its lease", { leaseMs: 60_000 }, 61_000, "no client was connected for 1m0s"],
   ["its lease is not over", { leaseMs: 60_000 }, 60_999, undefined],
-  ["nothing is asked of it for its time", { idleMs: 60_000 }, 65_000, "nothing was asked of it for 1m0s"],
+  ["nothing is asked of it for its time", { idleMs: 60_000 }, 65_000, "no requests were received for 1m0s"],
   ["it was asked something since", { idleMs: 60_000 }, 64_999, undefined],
 ])("a service ends by itself, or goes on, when %s", (_, limits, now, message) => {
   const want = message === undefined ? undefined : { type: "EXPIRE", message };

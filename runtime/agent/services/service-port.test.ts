@@ -27,7 +27,7 @@ test("a caller whose key cannot be looked up loses the connection, and the log s
     key: pair.key,
   });
   await expect(once(asked, "response")).rejects.toThrow();
-  expect(logger.lines).toContainEqual({ level: "warn", message: "the key of a caller cannot be looked up", error });
+  expect(logger.lines).toContainEqual({ level: "warn", message: "could not look up a caller's key", error });
 });
 
 test.each([

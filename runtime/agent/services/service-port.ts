@@ -88,7 +88,9 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
     if ((await isFrom(request, "gateway")) && answerCall(request, response, (uid) => functionOf(find(uid)))) return;
     if (keeper && (await isFrom(request, "run-extension-api")) && answerKeptLog(request, response, keeper)) return;
     response.writeHead(403, { "content-type": "application/json" });
-    response.end(JSON.stringify(failure(403, "Forbidden", "this caller is not allowed to make this request to the agent")));
+    response.end(
+      JSON.stringify(failure(403, "Forbidden", "this caller is not allowed to make this request to the agent")),
+    );
   });
   const sockets = new WebSocketServer({
     noServer: true,

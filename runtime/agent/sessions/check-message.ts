@@ -57,7 +57,8 @@ export function checkMessage(message: ClientMessage): string | undefined {
   const value: unknown = message;
   if (!isRecord(value)) return "a message must be a JSON object";
   const form = Object.hasOwn(messages, String(value.type)) ? messages[String(value.type)] : undefined;
-  if (form === undefined) return `type: ${String(value.type)} is unknown; use one of ${Object.keys(messages).join(", ")}`;
+  if (form === undefined)
+    return `type: ${String(value.type)} is unknown; use one of ${Object.keys(messages).join(", ")}`;
   if (value.type !== "list" && !(isText(value.id) && /^[A-Za-z0-9_.-]{1,128}$/.test(value.id as string))) {
     return "id: must be 1 to 128 letters, digits, '-', '_' or '.'";
   }
@@ -69,13 +70,16 @@ export function checkOperation(asked: SessionOperation): string | undefined {
   const operation = asked as Fields;
   const [name = "", ...others] = Object.keys(operation);
   const form = Object.hasOwn(operations, name) ? operations[name] : undefined;
-  if (form === undefined || others.length > 0) return `operation: must have exactly one of ${Object.keys(operations).join(", ")}`;
+  if (form === undefined || others.length > 0)
+    return `operation: must have exactly one of ${Object.keys(operations).join(", ")}`;
   const content = operation[name];
   if (!isRecord(content)) return `operation.${name}: must be an object`;
   const problem = checkFields(`operation.${name}.`, content, form, []);
   if (problem !== undefined || name !== "command") return problem;
   const isCommand = (content.argv === undefined) !== (content.shell === undefined);
-  return isCommand && content.argv?.toString() !== "" ? undefined : "operation.command: must have exactly one of argv and shell";
+  return isCommand && content.argv?.toString() !== ""
+    ? undefined
+    : "operation.command: must have exactly one of argv and shell";
 }
 
 function checkFields(path: string, value: Fields, form: Readonly<Record<string, Test>>, more: readonly string[]) {

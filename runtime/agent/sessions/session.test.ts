@@ -86,7 +86,7 @@ test.each([
   [{ command: {} }, { reason: "Invalid" }],
   [
     commandOf({ durationMs: 1, signal: "SIGKILL", outOfMemory: true }),
-    { result: { exitCode: 137, signal: "SIGKILL", message: "memory ran out (OOMKilled)" } },
+    { result: { exitCode: 137, signal: "SIGKILL", message: "out of memory (OOMKilled)" } },
   ],
 ])("after a minute %j is %j", async (operation, last) => {
   await client.send("a", operation);

@@ -222,11 +222,15 @@ export class Session implements Service {
     const known = this.#operations.get(id);
     if (known !== undefined) {
       if (known.digest === digest) return known;
-      return { reason: "Conflict", message: `the id ${id} was already used for a different operation; use a new id for each operation` };
+      return {
+        reason: "Conflict",
+        message: `the id ${id} was already used for a different operation; use a new id for each operation`,
+      };
     }
     const problem = checkOperation(asked);
     if (problem !== undefined) return { reason: "Invalid", message: problem };
-    if (this.#isRefusing) return { reason: "Finalizing", message: "the session is closing and is not accepting new operations" };
+    if (this.#isRefusing)
+      return { reason: "Finalizing", message: "the session is closing and is not accepting new operations" };
     if (this.#unfinished.length >= maxUnfinished) {
       const message = `the session already has ${maxUnfinished} unfinished operations; try again when one has finished`;
       return { reason: "QueueFull", message };

@@ -22,7 +22,9 @@ export function systemMemory(
   const cgroup = process.ppid <= 1 ? oomGroup() : undefined;
   if (cgroup === undefined) return { memory: countedMemory() };
   const own = ownCgroups(cgroup);
-  log.info(own ? "each Run has a dedicated cgroup" : "Runs share a cgroup; near the memory limit, the largest Run is killed");
+  log.info(
+    own ? "each Run has a dedicated cgroup" : "Runs share a cgroup; near the memory limit, the largest Run is killed",
+  );
   if (own !== undefined) return { memory: own };
   const note = (runUid: string) => {
     try {

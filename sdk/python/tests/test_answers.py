@@ -9,7 +9,7 @@ from threading import Thread
 import pytest
 
 from kruntimes import Cluster, StatusError
-from kruntimes.places import Place, Server
+from kruntimes.endpoints import Endpoints, Server
 
 Answer = tuple[int, dict[str, str], str]
 
@@ -34,7 +34,7 @@ def serving(*answers: Answer) -> Iterator[tuple[Cluster, list[str]]]:
         Thread(target=http.serve_forever, args=[0.01]).start()
         server = Server(url=f"http://127.0.0.1:{http.server_port}", verify=True, headers=dict)
         try:
-            with Cluster(Place(gateway=server, api=server, namespace="functions"), retry_timeout=0) as cluster:
+            with Cluster(Endpoints(gateway=server, api=server, namespace="functions"), retry_timeout=0) as cluster:
                 yield cluster, asked
         finally:
             http.shutdown()

@@ -19,7 +19,7 @@ from kruntimes import (
     connect,
     connect_async,
 )
-from kruntimes.places import find
+from kruntimes.endpoints import find
 
 EXAMPLES = Path(__file__).parent.parent / "examples"
 
@@ -71,7 +71,7 @@ def test_a_call_that_fails_has_the_trace_of_the_handler(cluster: Cluster) -> Non
 
 
 def test_refusals_tell_what_is_wrong(cluster: Cluster, tmp_path: Path) -> None:
-    with pytest.raises(StatusError, match="there is no function nothing") as caught:
+    with pytest.raises(StatusError, match='function "nothing" not found') as caught:
         cluster.call("nothing")
     assert caught.value.code == 404
     task = cluster.run("bash", args=["true"])

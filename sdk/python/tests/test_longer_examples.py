@@ -9,7 +9,7 @@ from pathlib import Path
 from threading import Thread
 
 import httpx
-from kruntimes.places import find
+from kruntimes.endpoints import find
 
 
 def test_service() -> None:

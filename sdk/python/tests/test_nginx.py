@@ -12,7 +12,7 @@ import httpx
 import pytest
 
 from kruntimes import connect, connect_async
-from kruntimes.places import find
+from kruntimes.endpoints import find
 
 NGINX = Path(__file__).parents[3] / "test/support/nginx.sh"
 

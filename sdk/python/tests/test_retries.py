@@ -114,6 +114,6 @@ def test_a_download_is_retried_and_verified_whatever_became_of_its_etag(
     stored = task("Succeeded", artifacts=[{"name": "f", "type": "File", "sizeBytes": 5, "digest": DIGEST}])
     with serving((200, {"content-length": "99"}, "broken off"), (200, headers, "whole"), stored) as (url, _, _):
         client(url, "download", "a", "f", tmp_path / "f")
-    with serving((200, headers, "wrong"), stored) as (url, _, _), pytest.raises(KruntimesError, match="did not arrive whole"):
+    with serving((200, headers, "wrong"), stored) as (url, _, _), pytest.raises(KruntimesError, match="does not match its digest"):
         client(url, "download", "a", "f", tmp_path / "f")
     assert [file.read_text() for file in tmp_path.iterdir()] == ["whole"]

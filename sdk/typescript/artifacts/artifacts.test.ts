@@ -242,7 +242,7 @@ const failures: Record<
   "a file that is there": {
     prepare: () => writeFile(target(), "mine"),
     name: "ArtifactNotReadableError",
-    says: "out.bin exists; name another file, or overwrite it",
+    says: "out.bin already exists; choose another file, or overwrite it",
     times: 0,
   },
   "no Pod that is ready, and no right to ask for one": {
@@ -251,13 +251,13 @@ const failures: Record<
       await client.of(pods).delete(pod.metadata, { gracePeriodSeconds: 0 });
     },
     name: "ArtifactNotReadableError",
-    says: "no Pod of Runtime bash is ready, and asking for one that reads takes patch on runtimes",
+    says: "no Pod of Runtime bash is ready, and starting a reader Pod requires permission to patch runtimes",
     times: 0,
   },
   "no Runtime with the store": {
     prepare: () => client.of(runtimes).delete({ name: "bash", namespace }),
     name: "ArtifactNotReadableError",
-    says: "no Runtime of namespace default has the store of the artifact (Filesystem artifacts)",
+    says: "no Runtime in namespace default uses the artifact's store (Filesystem artifacts)",
     times: 0,
   },
 };

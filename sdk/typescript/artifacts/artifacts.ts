@@ -131,7 +131,8 @@ async function open(
 ): Promise<AsyncIterable<Uint8Array>> {
   const { ref, holder } = entry;
   const path = agentPath(entry);
-  if (path === undefined) throw new ArtifactNotReadableError(`the reference to artifact ${ref.name} has no valid location`);
+  if (path === undefined)
+    throw new ArtifactNotReadableError(`the reference to artifact ${ref.name} has no valid location`);
   const { readersOf } = await import("./artifact-pods.ts"); // it knows the stores, which krt need not at its start
   const readers = await readersOf({ client, clock }, holder.namespace, ref, signal);
   if ("problem" in readers) throw new ArtifactNotReadableError(readers.problem);

@@ -19,11 +19,11 @@ export interface PartialFile {
   finish(was: Pick<ArtifactRef, "executable" | "modifiedAt">): Promise<void>;
   /** Removes it; closes it. */
   discard(): Promise<void>;
-  /** Leaves it for a later try. */
+  /** Keeps the partial file, so that a later attempt can resume. */
   close(): Promise<void>;
 }
 
-/** The bytes from the server are not those that the reference describes. */
+/** The downloaded data does not match the size or digest in the artifact's reference. */
 export class ArtifactDamagedError extends Error {
   override readonly name = "ArtifactDamagedError";
 }

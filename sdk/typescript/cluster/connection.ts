@@ -127,7 +127,9 @@ function accessOf({ kubeconfig, context }: ClusterChoice, around: ClusterSearchC
       );
     }
     const message = errorMessage(error);
-    throw new NoClusterError(message, "Run `kubectl config get-contexts` to list the available contexts.", { cause: error });
+    throw new NoClusterError(message, "Run `kubectl config get-contexts` to list the available contexts.", {
+      cause: error,
+    });
   }
 }
 

@@ -79,5 +79,5 @@ test.each([
 test("a task of that name is not replaced", async () => {
   await plane.client.of(runs).delete(metadata);
   await plane.create(runs, { metadata, spec: { runtime: "bash", source: { inline: "x" } } });
-  expect(await deploy()).toBe("there is a Run greet already, and it is no function");
+  expect(await deploy()).toBe('Run "greet" already exists and is not a function');
 });

@@ -101,9 +101,7 @@ export class RemoteOperation {
         return;
       case "taken":
         if (!this.input.taken(message.offset)) {
-          this.abandon(
-            new OperationFailedError("Lost", "the operation was lost because the Pod's agent restarted"),
-          );
+          this.abandon(new OperationFailedError("Lost", "the operation was lost because the Pod's agent restarted"));
         }
         return;
       case "failed":

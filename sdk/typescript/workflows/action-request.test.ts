@@ -143,7 +143,7 @@ test("without an answer it ends after 30 s, and names the action, which stays", 
   expect(plane.clock.now() - begun).toBe(answerTimeoutMs);
   const { name } = (await only()).metadata;
   expect(late).toMatchObject({ code: "DeadlineExceeded", action: name });
-  expect((late as ActionError).message).toContain(`WorkflowAction ${name} was accepted and not answered within 30 s`);
+  expect((late as ActionError).message).toContain(`WorkflowAction ${name} was accepted but not processed within 30 s`);
   expect(actionErrorStatus.DeadlineExceeded).toBe(504);
 });
 
@@ -189,7 +189,7 @@ test("a deadline of the caller counts before ours, and is reported as the caller
   const begun = plane.clock.now();
   const left = await perform({}, { signal: caller.signal });
   expect(plane.clock.now() - begun).toBe(2000);
-  expect(left).toMatchObject({ code: "DeadlineExceeded", message: expect.stringContaining("your own deadline") });
+  expect(left).toMatchObject({ code: "DeadlineExceeded", message: expect.stringContaining("your deadline") });
 });
 
 /** Deletes the action. */

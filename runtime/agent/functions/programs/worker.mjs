@@ -262,7 +262,8 @@ send({ type: "hello", worker: worker.name, secret: worker.secret });
 try {
   const module = await import(pathToFileURL(resolve(directory, file)).href);
   const handler = module[name] ?? module.default?.[name];
-  if (typeof handler !== "function") throw new TypeError(`${file} does not export a function named ${JSON.stringify(name)}`);
+  if (typeof handler !== "function")
+    throw new TypeError(`${file} does not export a function named ${JSON.stringify(name)}`);
   take = (head, body) => void call(handler, head, body);
   send({ type: "ready" });
 } catch (error) {

@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 
 import httpx
 
-from . import framing, places, requests
+from . import endpoints, framing, requests
 from .session import Session
 from .errors import KruntimesError, NotConfiguredError, TaskFailedError, UnreachableError
 from .models import LogLine, Task, task_of
@@ -24,13 +24,13 @@ from .retries import FIRST_CONTACT_TIMEOUT, RETRY_TIMEOUT, Backoff, is_retryable
 T = TypeVar("T")
 
 NO_LOGS = (
-    "logs come from the API server of the cluster, not from its gateway: "
+    "logs are served by the API server, not by the gateway: "
     "connect with a kubeconfig (pip install kruntimes[kubeconfig]), or run `krt logs`"
 )
 LOG_PAUSES = (0.1, 0.5, 2, *[5] * 24)
-"""Seconds before each try to open a log again: two minutes in all, as for `krt logs`."""
+"""The delays in seconds between attempts to reopen a log. They add up to two minutes, as in `krt logs`."""
 TIMEOUT = httpx.Timeout(10, read=None)
-"""How long an answer may take is the business of the task or function."""
+"""There is no read timeout, because each task and function has its own timeout."""
 IDLE_TIMEOUT = httpx.Timeout(10, read=45, pool=None)
 """For requests that can be retried: a connection that is silent for this long counts as broken."""
 BROKEN_CONNECTION = (httpx.ReadError, httpx.ReadTimeout, httpx.WriteError, httpx.RemoteProtocolError)
@@ -38,22 +38,27 @@ BROKEN_CONNECTION = (httpx.ReadError, httpx.ReadTimeout, httpx.WriteError, httpx
 
 
 class Cluster:
-    """A cluster with kruntimes, used with the rights of a token or a kubeconfig. Made by `connect()`."""
+    """A client for a cluster that runs kruntimes. Create it with `connect()`.
 
-    def __init__(self, place: places.Place, retry_timeout: float = RETRY_TIMEOUT) -> None:
+    Requests use the permissions of your token or kubeconfig user. Use the client as a context manager, or call
+    `close()` when you are done.
+    """
+
+    def __init__(self, target: endpoints.Endpoints, retry_timeout: float = RETRY_TIMEOUT) -> None:
         if not retry_timeout >= 0:
             raise ValueError(f"retry_timeout must be 0 or more, but it is {retry_timeout}")
-        self._place = place
+        self._target = target
         self._retry_timeout = retry_timeout
         self._has_connected = False
-        self._gateway = httpx.Client(base_url=place.gateway.url, verify=place.gateway.verify, timeout=TIMEOUT)
+        self._gateway = httpx.Client(base_url=target.gateway.url, verify=target.gateway.verify, timeout=TIMEOUT)
         self._api = (
-            httpx.Client(base_url=place.api.url, verify=place.api.verify, timeout=TIMEOUT) if place.api else None
+            httpx.Client(base_url=target.api.url, verify=target.api.verify, timeout=TIMEOUT) if target.api else None
         )
 
     @property
     def namespace(self) -> str:
-        return self._place.namespace
+        """The namespace in which the client creates and reads objects."""
+        return self._target.namespace
 
     def run(
         self,
@@ -65,7 +70,10 @@ class Cluster:
         timeout: str | None = None,
         key: str | None = None,
     ) -> Task:
-        """Runs a task and waits for its end. Raises `TaskFailedError` when it does not succeed."""
+        """Runs a task and waits for it to finish. The arguments are the same as for `submit`.
+
+        Raises `TaskFailedError` if the task does not succeed.
+        """
         task = self.wait(self.submit(runtime, script, args=args, env=env, timeout=timeout, key=key).name)
         if not task.succeeded:
             raise TaskFailedError(task)
@@ -81,24 +89,29 @@ class Cluster:
         timeout: str | None = None,
         key: str | None = None,
     ) -> Task:
-        """Submits a task: a script, or a command in `args`. What comes again with the same `key` runs once."""
+        """Submits a task to a Runtime, and returns without waiting for it to finish.
+
+        Pass either the source code in `script` or a command in `args`. `env` sets environment variables, and
+        `timeout` is a duration such as `"5m"`. `key` is an idempotency key: if you submit a task again with the
+        same key, it runs only once.
+        """
         chosen = key or uuid.uuid4().hex
         request = requests.submit(self.namespace, runtime, script, args, env or {}, timeout, chosen)
         return task_of(self._json(request))
 
     def task(self, name: str) -> Task:
-        """The task as it is now."""
+        """Returns the current state of a task."""
         return task_of(self._json(requests.task(self.namespace, name)))
 
     def wait(self, name: str) -> Task:
-        """Waits for the end of a task, however it ends."""
+        """Waits for a task to finish, and returns it. A task that fails does not raise an error; check its `phase`."""
         while True:
             task = task_of(self._json(requests.task(self.namespace, name, wait=True)))
             if task.done:
                 return task
 
     def cancel(self, name: str) -> Task:
-        """Asks a task to end, and does not wait for that."""
+        """Requests cancellation of a task. This method does not wait for the task to stop."""
         return task_of(self._json(requests.cancel(self.namespace, name)))
 
     def open_session(
@@ -111,11 +124,14 @@ class Cluster:
         open_timeout: float | None = None,
         on_waiting: Callable[[Task], None] = warn_waiting,
     ) -> Session:
-        """Opens a sandbox on a warm Pod, or on a fresh Pod if `isolated` is set.
+        """Opens a session, which is a sandbox for commands and files, and waits until it is ready.
 
-        The session ends with its `with` block, or after `idle_timeout` seconds without an operation. If it has to wait,
-        `on_waiting` is called for each new `reason`; the default logs a warning. Raises `SessionOpenTimeoutError` after
-        `open_timeout` seconds, and `SessionEndedError` if the session fails to open. An error or an interrupt cancels it.
+        The session runs on a warm Pod, or on a dedicated Pod if you set `isolated`. It ends when you leave its
+        `with` block, or after `idle_timeout` seconds without an operation. If the session has to wait,
+        `on_waiting` is called for each new `reason`; the default logs a warning.
+
+        Raises `SessionOpenTimeoutError` after `open_timeout` seconds, and `SessionEndedError` if the session
+        fails to open. An error or an interrupt while you wait cancels the session.
         """
         opening = Opening(open_timeout, on_waiting)
         request = requests.open_session(self.namespace, runtime, env or {}, idle_timeout, isolated, opening.key)
@@ -128,36 +144,45 @@ class Cluster:
                 with suppress(KruntimesError):
                     self._json_once(requests.cancel(self.namespace, opening.name))
             raise
-        return Session(opening.name, self._place, self._json)
+        return Session(opening.name, self._target, self._json)
 
     def call(self, function: str, value: Any = None, *, content_type: str | None = None) -> Any:
-        """Calls a function. `bytes` are sent as they are, everything else as JSON; a `CallError` tells what went wrong."""
+        """Calls a function and returns its response.
+
+        A `bytes` value is sent unchanged, and any other value is sent as JSON. A JSON response is parsed, a text
+        response is returned as a string, and any other response is returned as bytes. If the handler yields JSON
+        values, the result is a list.
+
+        Raises `CallError` if the call fails.
+        """
         with self._send(requests.call(self.namespace, function, value, content_type)) as answer:
             body = unframed(answer)
             body.read()
             return requests.answer_of(body)
 
     def stream(self, function: str, value: Any = None, *, content_type: str | None = None) -> Iterator[Any]:
-        """Calls a function that yields, and gives each item when it comes; bytes and text come in pieces of any size.
+        """Calls a streaming function, and yields each item as it arrives.
 
-        Whoever stops reading ends the function.
+        Bytes and text arrive in chunks of any size. If you stop iterating, the call is cancelled.
         """
         with self._send(requests.call(self.namespace, function, value, content_type)) as answer:
             for item in items_of(unframed(answer)):
                 yield item
 
     def logs(self, name: str, *, follow: bool = True) -> Iterator[LogLine]:
-        """What a task or function prints from its beginning: to its end, or without `follow` up to now. Needs a kubeconfig.
+        """Yields the log lines of a task or function, from the first line. This method requires a kubeconfig.
 
-        A log that has begun goes on where it was after a broken connection. Bytes that are no UTF-8 become U+FFFD.
+        By default, it follows the log until the task ends. With `follow=False`, it yields only the existing
+        lines. If the connection breaks after the log has started, the log resumes at the same position. Bytes
+        that are not valid UTF-8 are replaced with U+FFFD.
         """
-        if self._api is None or self._place.api is None:
+        if self._api is None or self._target.api is None:
             raise NotConfiguredError(NO_LOGS)
         cursor, failures, has_begun = "start", 0, False
         while True:
             request = requests.logs(self.namespace, name, follow, cursor)
             try:
-                with self._send(request, self._api, self._place.api) as answer:
+                with self._send(request, self._api, self._target.api) as answer:
                     has_begun, is_whole = True, True
                     for page in pages_of(answer, follow):
                         for line in filter(None, map(requests.log_line, page["items"])):
@@ -173,7 +198,10 @@ class Cluster:
                 failures += 1
 
     def download(self, task: str, artifact: str, path: str | os.PathLike[str]) -> None:
-        """Downloads an artifact. The file is there whole, with the right digest, or not at all."""
+        """Downloads an artifact of a task to `path`.
+
+        The file appears only after the download is complete and its digest has been verified.
+        """
         target = os.fspath(path)
         partial = f"{target}.{uuid.uuid4().hex[:8]}.part"
 
@@ -192,13 +220,14 @@ class Cluster:
                 stored = self.task(task)
                 expected = next((one.digest for one in stored.artifacts if one.name == artifact), None)
             if received != expected:
-                raise KruntimesError(f"artifact {artifact} did not arrive whole; download it again")
+                raise KruntimesError(f"artifact {artifact} does not match its digest; download it again")
             os.replace(partial, target)
         finally:
             if os.path.exists(partial):
                 os.remove(partial)
 
     def close(self) -> None:
+        """Closes the client's HTTP connections."""
         self._gateway.close()
         if self._api is not None:
             self._api.close()
@@ -238,10 +267,10 @@ class Cluster:
         self,
         request: requests.Request,
         client: httpx.Client | None = None,
-        server: places.Server | None = None,
+        server: endpoints.Server | None = None,
         timeout: httpx.Timeout = TIMEOUT,
     ) -> Iterator[httpx.Response]:
-        at = server or self._place.gateway
+        at = server or self._target.gateway
         headers = {**request.headers, **at.headers()}
         try:
             with (client or self._gateway).stream(
@@ -259,7 +288,7 @@ class Cluster:
                 yield answer
         except httpx.TransportError as error:
             self._has_connected |= client is None and isinstance(error, BROKEN_CONNECTION)
-            raise UnreachableError(f"{at.url} does not answer: {error}") from error
+            raise UnreachableError(f"could not reach {at.url}: {error}") from error
 
 
 def unframed(answer: httpx.Response) -> httpx.Response:
@@ -278,7 +307,7 @@ def unframed(answer: httpx.Response) -> httpx.Response:
 
 
 def lines_of(answer: httpx.Response) -> Iterator[Any]:
-    """The JSON value of each line."""
+    """Parses each line of the response as JSON."""
     rest = b""
     for chunk in answer.iter_bytes():
         items, rest = requests.whole_items(rest + chunk)
@@ -289,7 +318,7 @@ def lines_of(answer: httpx.Response) -> Iterator[Any]:
 
 
 def items_of(answer: httpx.Response) -> Iterator[Any]:
-    """What a handler yields; a value that it returns is the only item."""
+    """Yields the items of a streaming handler. If the handler returns a value instead, that value is the only item."""
     kind = requests.media_type(answer)
     if kind == "application/json":
         if answer.read():
@@ -303,7 +332,7 @@ def items_of(answer: httpx.Response) -> Iterator[Any]:
 
 
 def pages_of(answer: httpx.Response, follow: bool) -> Iterator[Any]:
-    """Records with the cursor behind them: one by one, or all of a snapshot."""
+    """Yields pages of records, each with the cursor that follows it: one record per page, or a whole snapshot."""
     if follow:
         for item in lines_of(answer):
             yield {"items": [item], "cursor": item.get("cursor")}
@@ -321,9 +350,14 @@ def connect(
     context: str | None = None,
     retry_timeout: float = RETRY_TIMEOUT,
 ) -> Cluster:
-    """Opens a cluster: by the address of its gateway and a token (`KRUNTIMES_GATEWAY`, `KRUNTIMES_TOKEN`, and `KRUNTIMES_CA` for a
-    file with its authority), or by a kubeconfig as kubectl does.
+    """Returns a client for a cluster.
 
-    Requests other than function calls are retried for `retry_timeout` seconds after a 429, a 5xx or a broken connection.
+    To connect through the gateway, pass its URL in `gateway`, a bearer token in `token`, and optionally the path
+    of a CA certificate in `ca`. These default to `KRUNTIMES_GATEWAY`, `KRUNTIMES_TOKEN` and `KRUNTIMES_CA`.
+    Without a gateway URL, the client uses a kubeconfig, as kubectl does. `namespace` defaults to the namespace of
+    the kubeconfig context, or to `default`.
+
+    Requests other than function calls are retried for `retry_timeout` seconds after a 429, a 5xx or a broken
+    connection. Raises `NotConfiguredError` if no cluster is configured.
     """
-    return Cluster(places.find(gateway, token, ca, namespace, kubeconfig, context), retry_timeout)
+    return Cluster(endpoints.find(gateway, token, ca, namespace, kubeconfig, context), retry_timeout)

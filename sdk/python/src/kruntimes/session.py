@@ -15,28 +15,30 @@ from websockets.sync.connection import Connection
 from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketException
 from websockets.typing import Subprotocol
 
-from . import places, requests
+from . import endpoints, requests
 from .errors import OperationError, SessionEndedError, UnreachableError, error_of
 from .models import CommandResult, task_of
 from .operations import Operation
 
-PATIENCE = 120
-"""A session that cannot be reached for so many seconds is given up."""
+RECONNECT_TIMEOUT = 120
+"""How long to keep trying to reach a session, in seconds."""
 FINAL_CLOSE_CODES = (4000, 4001, 1009)
 """The session has ended, or a message was malformed or too large: another connection does not help."""
 
 
 class Session:
-    """A sandbox that stays: commands one after the other, with files that stay between them. Made by `open_session()`.
+    """A sandbox in which you run commands, and whose files persist between commands. Create it with
+    `open_session()`.
 
-    When a connection breaks, its operation goes on over another one after the last byte that arrived.
+    If the connection breaks, the session reconnects and resumes the operation after the last byte that it
+    received.
     """
 
-    def __init__(self, name: str, place: places.Place, ask: Callable[[requests.Request], Any]) -> None:
+    def __init__(self, name: str, target: endpoints.Endpoints, ask: Callable[[requests.Request], Any]) -> None:
         self.name = name
-        self._place = place
+        self._target = target
         self._ask = ask
-        # Operations at the same time have a connection each.
+        # Each concurrent operation has its own connection.
         self._idle: list[Connection] = []
 
     def exec(
@@ -50,11 +52,14 @@ class Session:
         key: str | None = None,
         shell: str | None = None,
     ) -> CommandResult:
-        """Runs an argument list or a command string to its end. A non-zero exit code is not an error.
+        """Runs an argument list or a command string, and waits for it to exit. A non-zero exit code is not an error.
 
-        A command string runs in `shell`. The default is bash if the image has it, and `sh` otherwise.
-        After `timeout` seconds, including the time in the queue, it raises `OperationError` with the output so far in
-        `stdout` and `stderr`. A command that is sent again with the same `key` runs only once.
+        A command string runs in `shell`. The default is bash if the image has it, and `sh` otherwise. `input` is
+        the standard input, `directory` is the working directory, and `env` adds environment variables. If you
+        send a command again with the same `key`, it runs only once.
+
+        After `timeout` seconds, including the time in the queue, this method raises `OperationError` with the
+        output so far in `stdout` and `stderr`.
         """
         if shell is not None:
             if not isinstance(command, str):
@@ -77,17 +82,17 @@ class Session:
         return CommandResult(result["exitCode"], stdout, stderr, result.get("message"), result.get("signal"))
 
     def write_file(self, path: str, content: str | bytes, *, append: bool = False) -> None:
-        """Writes a file whole, with its directories: readers see the old or the new one."""
+        """Writes a file atomically, and creates its parent directories. Set `append` to add to an existing file."""
         self._run(Operation({"writeFile": {"path": path, "append": append}}, content))
 
     def read_file(self, path: str) -> bytes:
-        """Raises `OperationError` with the reason `NotFound` when there is none."""
+        """Returns the contents of a file. Raises `OperationError` with the reason `NotFound` if it does not exist."""
         operation = Operation({"readFile": {"path": path}})
         self._run(operation)
         return bytes(operation.output["stdout"])
 
     def list_files(self, path: str = ".") -> list[str]:
-        """The names in a directory, in their order."""
+        """Returns the sorted names of the entries in a directory."""
         names: list[str] = []
         request: dict[str, str | int] = {"path": path, "limit": 1000}
         while True:
@@ -98,10 +103,10 @@ class Session:
             request = {**request, "after": page["next"]}
 
     def close(self) -> None:
-        """Ends the session and has its artifacts stored; `wait(session.name)` of the cluster waits for that."""
+        """Ends the session, which then stores its artifacts. To wait for them, call `cluster.wait(session.name)`."""
         while self._idle:
             self._idle.pop().close()
-        self._ask(requests.session(self._place.namespace, self.name, "DELETE"))
+        self._ask(requests.session(self._target.namespace, self.name, "DELETE"))
 
     def __enter__(self) -> Session:
         return self
@@ -123,7 +128,7 @@ class Session:
                     raise SessionEndedError(closed.rcvd.reason) from None
                 sleep(0.02)
             except BaseException:
-                # Also an interrupt: the command must not run on.
+                # This includes an interrupt, after which the command must not keep running.
                 with suppress(ConnectionClosed):
                     socket.send(operation.cancel())
                 socket.close()
@@ -133,10 +138,10 @@ class Session:
     def _connection(self) -> Connection:
         with suppress(IndexError):
             return self._idle.pop()
-        gateway = self._place.gateway
-        url = gateway.url.replace("http", "ws", 1) + requests.session_socket(self._place.namespace, self.name)
+        gateway = self._target.gateway
+        url = gateway.url.replace("http", "ws", 1) + requests.session_socket(self._target.namespace, self.name)
         trust = gateway.verify if isinstance(gateway.verify, ssl.SSLContext) else ssl.create_default_context()
-        until, pause = monotonic() + PATIENCE, 0.02
+        until, pause = monotonic() + RECONNECT_TIMEOUT, 0.02
         while True:
             try:
                 return connect(
@@ -150,15 +155,15 @@ class Session:
                 if isinstance(error, InvalidStatus):
                     self._check(error.response.status_code, bytes(error.response.body or b""))
                 if monotonic() > until:
-                    raise UnreachableError(f"session {self.name} does not answer: {error}") from error
+                    raise UnreachableError(f"could not reach session {self.name}: {error}") from error
             sleep(pause)
             pause = min(2 * pause, 2)
 
     def _check(self, code: int, body: bytes) -> None:
-        """Raises for a refusal that lasts."""
+        """Raises an error if the rejection is permanent."""
         if code == 409:
-            # While the agent of its Pod restarts, a session is nowhere and not over.
-            now = task_of(self._ask(requests.session(self._place.namespace, self.name)))
+            # While the agent of its Pod restarts, a session is unreachable but has not ended.
+            now = task_of(self._ask(requests.session(self._target.namespace, self.name)))
             if now.done:
                 raise SessionEndedError(f"session {self.name} is {now.phase}: {now.message}")
         elif code < 500 and code != 429:
