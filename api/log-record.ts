@@ -68,7 +68,7 @@ export function encodeRecord(record: LogRecord): string {
 /** @throws RangeError for more than {@link maxLineBytes} */
 export function checkLineBytes(bytes: number): void {
   if (bytes > maxLineBytes) {
-    throw new RangeError(`a log record of ${bytes} bytes is over ${maxLineBytes}; cut its message`);
+    throw new RangeError(`a log record of ${bytes} bytes exceeds the limit of ${maxLineBytes}; truncate its message`);
   }
 }
 

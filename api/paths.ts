@@ -21,13 +21,13 @@ export function withoutDotPrefix(path: string): string {
 /** Checks a path that a user wrote, meant to lie below the working directory. */
 export function checkRelativePath(path: string): PathViolation | undefined {
   if (path === "")
-    return { message: "the path is empty", advice: "Name a file or directory below the working directory." };
+    return { message: "the path is empty", advice: "Specify a file or directory inside the working directory." };
   const text = checkText(path, "path");
   if (text !== undefined) return text;
   if (path.startsWith("/")) {
     return {
       message: `"${path}" is absolute`,
-      advice: "Leave out the leading slash: paths start at the working directory.",
+      advice: "Remove the leading slash. Paths are relative to the working directory.",
     };
   }
   if (Buffer.byteLength(path) > maxPathBytes) {
@@ -61,22 +61,22 @@ function checkText(text: string, what: string): PathViolation | undefined {
   if (control === null) return undefined;
   const code = control[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, "0");
   return {
-    message: `the ${what} has the control character U+${code} at position ${control.index + 1}`,
+    message: `the ${what} contains the control character U+${code} at position ${control.index + 1}`,
     advice: "Use printable characters only.",
   };
 }
 
 function checkSegment(path: string, segment: string): PathViolation | undefined {
   if (segment === "") {
-    return { message: `"${path}" has an empty segment`, advice: "Use single slashes, and none at the end." };
+    return { message: `"${path}" has an empty segment`, advice: "Remove repeated and trailing slashes." };
   }
   if (segment === "." || segment === "..") {
-    return { message: `"${path}" has the segment "${segment}"`, advice: `Write the path without "${segment}".` };
+    return { message: `"${path}" contains the segment "${segment}"`, advice: `Write the path without "${segment}".` };
   }
   if (isReservedName(segment)) {
     return {
       message: `"${path}" uses the reserved name ${reservedDirectory}`,
-      advice: "Choose another name: the platform keeps its own files there.",
+      advice: "Choose another name. kruntimes stores its internal files there.",
     };
   }
   if (Buffer.byteLength(segment) > maxNameBytes) {

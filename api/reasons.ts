@@ -10,210 +10,258 @@ export interface ReasonInfo {
 }
 
 const failures = {
-  Timeout: ["The attempt ran longer than its timeout.", "Raise the timeout or make the program faster."],
+  Timeout: ["The attempt exceeded its timeout.", "Increase the timeout, or make the program faster."],
   SourceFailed: [
-    "The source of the Run could not be fetched or written.",
-    "Check repoURL, commitSHA and that the repository can be reached; the message has the error.",
+    "The Run's source could not be fetched or written to disk.",
+    "Check repoURL and commitSHA, and that the repository is reachable. The message contains the error.",
   ],
   ArtifactInputFailed: [
-    "An artifact input could not be put in place.",
-    "The message names the input and why: a path in use, a wrong digest, an unsafe archive or a vanished object.",
+    "An artifact input could not be downloaded into the working directory.",
+    "Read the message, which names the input and the cause: a path that is in use, a wrong digest, an unsafe archive or a deleted object.",
   ],
   StartFailed: [
     "The program could not be started.",
-    "Check that the interpreter or the command exists in the image of the Runtime.",
+    "Check that the interpreter or command exists in the Runtime's image.",
   ],
-  ExitNonZero: ["The program ended with an exit code other than 0.", "Read the logs of the Run."],
+  ExitNonZero: ["The program exited with a non-zero exit code.", "Read the Run's logs."],
   OutOfMemory: [
-    "The memory of the Runtime's container ran out, and this Run had most of it.",
-    "Make the program take less, raise the memory limit in the template of the Runtime, or lower its capacity.",
+    "The Runtime's container ran out of memory, and this Run was using the most.",
+    "Reduce the program's memory use, increase the memory limit in the Runtime's template, or lower the Runtime's capacity.",
   ],
   PodOutOfMemory: [
-    "The kernel ended all Runs of the Pod for lack of memory; up to three times that costs no attempt.",
-    "Look for a Run with OutOfMemory; raise the memory limit in the template of the Runtime, or lower its capacity.",
+    "The Pod ran out of memory, and the kernel killed all of its Runs. The first three occurrences do not count against the retry limit.",
+    "Look for a Run that failed with OutOfMemory. Increase the memory limit in the Runtime's template, or lower the Runtime's capacity.",
   ],
   AttemptLost: [
-    "The executor restarted and does not know the attempt any more.",
-    "Set a retryPolicy; the last state of the container runtime in the Pod says why it ended.",
+    "The executor restarted and lost track of the attempt.",
+    "Set a retryPolicy. To find out why the executor restarted, check the last state of the Pod's runtime container.",
   ],
-  PodDeleted: ["The Runtime Pod of the Run was deleted.", "Set a retryPolicy so that it runs again on another Pod."],
-  PodEvicted: ["The Runtime Pod of the Run was evicted.", "Look at the resources of the node; set a retryPolicy."],
-  NodeLost: ["The agent of the Run has been silent for too long.", "Look at the node of the Pod; set a retryPolicy."],
+  PodDeleted: ["The Pod that was executing the Run was deleted.", "Set a retryPolicy to retry the Run on another Pod."],
+  PodEvicted: [
+    "The Pod that was executing the Run was evicted.",
+    "Check the node for resource pressure, and set a retryPolicy.",
+  ],
+  NodeLost: [
+    "The agent in the Run's Pod has been unresponsive for too long.",
+    "Check the Pod's node, and set a retryPolicy.",
+  ],
   OutputsInvalid: [
-    "The outputs file cannot be read, or an output holds the value of a Secret.",
-    "The message names the line or the output; write KEY=VALUE lines in UTF-8.",
+    "The outputs file could not be parsed, or an output contains the value of a Secret.",
+    "Fix the line or output that the message names. Write outputs as KEY=VALUE lines in UTF-8.",
   ],
   OutputsTooLarge: [
-    "The outputs exceed a limit.",
-    "At most 64 keys, 128 bytes a key, 8 KiB a value, 64 KiB in all; use an artifact for more.",
+    "The outputs exceed a size limit.",
+    "Write at most 64 outputs, with up to 128 bytes per key, 8 KiB per value and 64 KiB in total. Use an artifact for larger data.",
   ],
   ArtifactInvalid: [
-    "A file left in KRUNTIME_ARTIFACTS_DIR cannot be an artifact.",
-    "Regular files and directories without links, within the limits, on a Runtime with an artifactStore.",
+    "A file in KRUNTIME_ARTIFACTS_DIR cannot be stored as an artifact.",
+    "Write only regular files and directories without links, stay within the limits, and check that the Runtime has an artifactStore.",
   ],
-  ArtifactStoreUnavailable: ["The artifact store did not answer in time.", "Check the volume or bucket of the store."],
+  ArtifactStoreUnavailable: ["The artifact store did not respond in time.", "Check the store's volume or bucket."],
   SecretNotAvailable: [
     "A Secret or ConfigMap that the Run refers to is not available.",
-    "List it in secrets or configMaps of the Runtime and check its keys.",
+    "Add it to spec.secrets or spec.configMaps of the Runtime, and check that it has the required keys.",
   ],
   WorkspaceLost: [
-    "The Pod that held the workspace is gone, and its files with it.",
-    "Create a new workspace; inside a workflow, retry the job.",
+    "The Pod that held the workspace no longer exists, so the workspace's files are lost.",
+    "Create a new workspace. In a workflow, retry the job.",
   ],
   InvalidResources: [
-    "The requested resources can never be satisfied.",
-    "Request whole numbers of resources that the Runtime lists in capacity.resources.",
+    "The Run's resource requests can never be satisfied.",
+    "Request only resources that the Runtime lists in capacity.resources, in whole numbers.",
   ],
   Cancelled: ["The Run was cancelled.", "Create a new Run if this was not intended."],
-  RuntimeDeleted: ["The Runtime of the Run was deleted.", "Create the Runtime again, then a new Run."],
+  RuntimeDeleted: ["The Run's Runtime was deleted.", "Recreate the Runtime, and then create a new Run."],
 } as const;
 
 const waiting = {
-  RuntimeNotFound: ["There is no Runtime of that name.", "Create the Runtime or correct spec.runtime."],
-  NoReadyPods: ["The Runtime has no ready Pod.", "Look at the Pods and conditions of the Runtime."],
+  RuntimeNotFound: ["The specified Runtime does not exist.", "Create the Runtime, or correct spec.runtime."],
+  NoReadyPods: ["The Runtime has no ready Pods.", "Check the Runtime's Pods and conditions."],
   InsufficientCapacity: [
-    "All Pods of the Runtime are full.",
-    "Wait, raise spec.replicas or capacity.resources of the Runtime.",
+    "All of the Runtime's Pods are full.",
+    "Wait for other Runs to finish, or increase the Runtime's spec.replicas or capacity.resources.",
   ],
-  WorkspaceNotFound: ["There is no workspace of that name.", "Create the PersistentWorkspace."],
+  WorkspaceNotFound: ["The specified workspace does not exist.", "Create the PersistentWorkspace."],
   WorkspaceNotBound: ["The workspace is not bound to a Pod yet.", "Wait until the Runtime has a ready Pod."],
   WorkspaceReleased: ["The workspace is being deleted.", "Create a new workspace."],
   WorkspaceRuntimeMismatch: [
-    "The workspace belongs to another Runtime.",
-    "Use the Runtime of the workspace or another workspace.",
+    "The workspace belongs to a different Runtime.",
+    "Use the workspace's Runtime, or use a different workspace.",
   ],
   WorkspacePodMismatch: [
     "The Pod that the workspace is bound to was replaced.",
-    "Create a new workspace; this one becomes Lost.",
+    "Create a new workspace. The current workspace will become Lost.",
   ],
-  WorkspacePodNotReady: ["The Pod of the workspace is not ready.", "Wait until the Pod is ready again."],
-  AffinityNotSatisfied: ["No Pod satisfies the required run affinity.", "Check the selectors of spec.affinity."],
-  BackingOff: ["The next attempt waits for its back-off.", "Nothing; status.nextAttemptTime says until when."],
+  WorkspacePodNotReady: ["The workspace's Pod is not ready.", "Wait until the Pod is ready again."],
+  AffinityNotSatisfied: [
+    "No Pod satisfies the Run's required affinity rules.",
+    "Check the selectors in spec.affinity.",
+  ],
+  BackingOff: [
+    "The Run is waiting for its backoff delay before the next attempt.",
+    "Wait until the time in status.nextAttemptTime.",
+  ],
 } as const;
 
 const runProgress = {
-  Completed: ["The program ended with exit code 0.", "Nothing."],
-  TakenBack: ["The Pod did not claim the Run in time; it is placed again.", "Look at the agent of the Pod."],
-  HandedBack: ["The Pod could not take the Run; it is placed again.", "Nothing."],
-  Serving: ["The session or function takes requests at status.endpoint.", "Nothing."],
-  Finalizing: ["It takes no new requests, and ends when those that it has are done.", "Nothing."],
+  Completed: ["The program exited with code 0.", "No action is needed."],
+  TakenBack: [
+    "The Pod did not claim the Run in time, so the Run is rescheduled.",
+    "Check the agent container of the Pod.",
+  ],
+  HandedBack: ["The Pod could not accept the Run, so the Run is rescheduled.", "No action is needed."],
+  Serving: ["The session or function is accepting requests at status.endpoint.", "No action is needed."],
+  Finalizing: [
+    "The session or function rejects new requests, and ends when its current requests finish.",
+    "No action is needed.",
+  ],
 } as const;
 
 const workspace = {
-  Bound: ["The workspace is bound to a ready Pod.", "Nothing."],
-  NoReadyRuntimePods: ["The Runtime has no ready Pod to bind to.", "Look at the Pods and conditions of the Runtime."],
+  Bound: ["The workspace is bound to a ready Pod.", "No action is needed."],
+  NoReadyRuntimePods: [
+    "The Runtime has no ready Pod to bind the workspace to.",
+    "Check the Runtime's Pods and conditions.",
+  ],
   BoundPodDeleted: ["The bound Pod no longer exists.", "Create a new workspace."],
-  BoundPodReplaced: ["A Pod of the same name with another UID took its place.", "Create a new workspace."],
+  BoundPodReplaced: ["The bound Pod was replaced by another Pod with the same name.", "Create a new workspace."],
   BoundPodDeleting: ["The bound Pod is being deleted.", "Create a new workspace."],
-  BoundPodFailed: ["The bound Pod has failed or ended.", "Create a new workspace."],
-  PodReady: ["The bound Pod is ready.", "Nothing."],
-  PodNotReady: ["The bound Pod is not ready; its files are still there.", "Wait until the Pod is ready again."],
-  ActiveRuns: ["Runs that have not ended refer to the workspace.", "Nothing."],
-  Unused: ["No Run that has not ended refers to the workspace.", "Nothing."],
+  BoundPodFailed: ["The bound Pod has failed or terminated.", "Create a new workspace."],
+  PodReady: ["The bound Pod is ready.", "No action is needed."],
+  PodNotReady: [
+    "The bound Pod is not ready, but the workspace's files still exist.",
+    "Wait until the Pod is ready again.",
+  ],
+  ActiveRuns: ["Unfinished Runs refer to the workspace.", "No action is needed."],
+  Unused: ["No unfinished Run refers to the workspace.", "No action is needed."],
   TTLExpired: ["The workspace was unused for its TTL and is being deleted.", "Create a new workspace."],
   DeletionRequested: ["The workspace is being deleted.", "Create a new workspace."],
 } as const;
 
 const workflow = {
-  JobFailed: ["A job failed.", "Look at the failed job in status.jobs and the logs of its Runs."],
-  StepFailed: ["A step of the job failed.", "Look at the step and the logs of its Run."],
+  JobFailed: ["A job failed.", "Find the failed job in status.jobs, and read the logs of its Runs."],
+  StepFailed: ["A step of the job failed.", "Find the failed step, and read the logs of its Run."],
   Stopped: ["The run was stopped.", "Start it again if this was not intended."],
   Terminated: ["The run was terminated.", "Start it again if this was not intended."],
-  Suspended: ["The run is suspended: what runs goes on, nothing new is started.", "Resume it with a WorkflowAction."],
-  Resumed: ["The run is not suspended any more.", "Nothing."],
-  WaitsForResume: ["A gate waits.", "Resume it with krt workflow resume, or a WorkflowAction."],
-  GateStopped: ["Somebody stopped the gate.", "The message says why."],
-  TimedOut: ["The run took longer than spec.timeout.", "Raise spec.timeout or make the jobs faster."],
-  InvalidWorkflow: ["The workflow cannot be run as it is written.", "The message has the field and what to write."],
-  WorkflowNotFound: ["There is no workflow of that name and uid.", "Check the name and the namespace."],
+  Suspended: [
+    "The run is suspended. Running steps continue, but nothing new starts.",
+    "Resume it with a WorkflowAction.",
+  ],
+  Resumed: ["The run is no longer suspended.", "No action is needed."],
+  WaitsForResume: ["A gate is waiting to be resumed.", "Resume it with krt workflow resume or with a WorkflowAction."],
+  GateStopped: ["The gate was stopped.", "Read the message to find out why."],
+  TimedOut: ["The run exceeded spec.timeout.", "Increase spec.timeout, or make the jobs faster."],
+  InvalidWorkflow: ["The workflow definition is invalid.", "Correct the field that the message names."],
+  WorkflowNotFound: ["No workflow with the specified name and UID exists.", "Check the name and the namespace."],
   ArtifactMissing: [
     "An artifact that a job needs does not exist.",
-    "The message lists what there is; write it to KRUNTIME_ARTIFACTS_DIR in the producing job.",
+    "Write the artifact to KRUNTIME_ARTIFACTS_DIR in the job that produces it. The message lists the available artifacts.",
   ],
   ArtifactAmbiguous: [
-    "Two instances of a matrix produced an artifact of one name, or more than 32 fit the patterns of a step.",
-    "Give the artifacts of the instances different names, or take them in several steps.",
+    "Two matrix instances produced artifacts with the same name, or more than 32 artifacts match the patterns of one step.",
+    "Give each instance's artifacts different names, or download the artifacts in several steps.",
   ],
   ArtifactStoreMismatch: [
-    "Producer and consumer have no artifact store in common.",
+    "The job that produces an artifact and the job that uses it do not share an artifact store.",
     "Give both Runtimes the same artifactStore.",
   ],
-  ExpressionFailed: ["An expression has no value.", "The message names the expression and the missing member."],
-  ConditionNotMet: ["Its `if` did not hold when it was its turn.", "Nothing; or correct the expression."],
+  ExpressionFailed: [
+    "An expression could not be evaluated.",
+    "Read the message, which names the expression and the missing property.",
+  ],
+  ConditionNotMet: [
+    "The job or step was skipped because its `if` condition was false.",
+    "If it should have run, correct the condition.",
+  ],
   InstanceFailed: [
-    "Another instance of the matrix failed, and fail-fast ends the others.",
-    "Look at that instance; write fail-fast: false to let the others go on.",
+    "Another matrix instance failed, so fail-fast cancelled this instance.",
+    "Check the instance that failed. To let the other instances continue, set fail-fast: false.",
   ],
   WaitsForGroup: [
-    "Another one of its concurrency group is in progress.",
+    "Another run or job in the same concurrency group is in progress.",
     "Wait, or stop the run that the message names.",
   ],
-  Superseded: ["A later one of its concurrency group took its place.", "Look at the run that the message names."],
-  StatusTooLarge: [
-    "The status of the WorkflowRun has no room for the job.",
-    "Use fewer steps and instances, or put a part into a Workflow of its own.",
+  Superseded: [
+    "A newer run or job in the same concurrency group replaced this one.",
+    "Check the run that the message names.",
   ],
-  NeedsNotSucceeded: ["A job that this one needs did not succeed.", "Look at the job that failed first."],
-  ChildDeleted: ["A child object was deleted before it ended.", "Start the run again."],
+  StatusTooLarge: [
+    "The job does not fit within the size limit of the WorkflowRun's status.",
+    "Use fewer steps and matrix instances, or move some jobs to a separate Workflow.",
+  ],
+  NeedsNotSucceeded: ["A job that this job needs did not succeed.", "Check the job that failed first."],
+  ChildDeleted: ["A child object was deleted before it finished.", "Start the run again."],
   NameCollision: [
-    "An object of another owner has the name that a child needs.",
+    "The name that a child object needs is taken by an object with another owner.",
     "Delete or rename the object that the message names.",
   ],
-  ChildRefused: ["The API server refused a child object.", "The message has the answer of the API server."],
-  RunCompleted: ["All jobs ended well.", "Nothing."],
-  InProgress: ["The run has not ended.", "Nothing."],
-  WorkspaceCapacity: ["A job waits for a place for its files.", "Look at the Pods of the Runtime."],
-  WorkspaceAvailable: ["The files of all running jobs are available.", "Nothing."],
+  ChildRefused: [
+    "The API server rejected a child object.",
+    "Read the message, which contains the API server's response.",
+  ],
+  RunCompleted: ["All jobs completed successfully.", "No action is needed."],
+  InProgress: ["The run has not finished yet.", "No action is needed."],
+  WorkspaceCapacity: ["A job is waiting for its workspace to become available.", "Check the Runtime's Pods."],
+  WorkspaceAvailable: ["The files of all running jobs are available.", "No action is needed."],
 } as const;
 
 const action = {
-  ActionApplied: ["The WorkflowRun is as it was asked for.", "Nothing."],
+  ActionApplied: ["The WorkflowRun is in the requested state.", "No action is needed."],
   WorkflowCompleted: [
-    "The run has ended already.",
-    "Run again what failed with krt workflow retry NAME, or start another one with krt workflow run.",
+    "The run has already finished.",
+    "Rerun the failed jobs with krt workflow retry NAME, or start a new run with krt workflow run.",
   ],
-  WorkflowNotCompleted: ["The run has not ended.", "Wait for its end, or stop it first with krt workflow stop NAME."],
+  WorkflowNotCompleted: [
+    "The run has not finished yet.",
+    "Wait for it to finish, or stop it with krt workflow stop NAME.",
+  ],
   NothingToResume: [
-    "Nothing is suspended and no gate is waiting.",
-    "Name a gate that waits; one that does not wait yet can be answered when it does.",
+    "The run is not suspended, and no gate is waiting.",
+    "Select a gate that is waiting. If the run has not reached the gate yet, try again when it has.",
   ],
-  NothingToStop: ["No active gate matches the selector.", "Correct the selector or leave it out."],
+  NothingToStop: ["No active gate matches the selector.", "Correct the selector, or omit it."],
   NothingToRetry: [
-    "No job would be repeated.",
-    "Run jobs again that succeeded with krt workflow retry NAME --restart-successful --node-field-selector job=JOB.",
+    "There are no jobs to retry.",
+    "To rerun a job that succeeded, use krt workflow retry NAME --restart-successful --node-field-selector job=JOB.",
   ],
   InvalidNodeFieldSelector: [
-    "The selector cannot be read or names an unknown field.",
-    "Use name, job, step, displayName, phase or type with = or !=.",
+    "The selector is malformed or uses an unknown field.",
+    "Use the fields name, job, step, displayName, phase or type, with the operator = or !=.",
   ],
   InvalidOutputParameters: [
-    "The gate does not take these outputs.",
-    "Answer with krt workflow resume NAME --node-field-selector name=JOB/STEP --set-output OUTPUT=VALUE.",
+    "The supplied outputs are not valid for the gate.",
+    "Supply the outputs with krt workflow resume NAME --node-field-selector name=JOB/STEP --set-output OUTPUT=VALUE.",
   ],
   InvalidInputs: [
-    "The WorkflowRun cannot go on with these inputs.",
-    "The message names the input, and what it can be.",
+    "The WorkflowRun cannot continue with the supplied inputs.",
+    "Read the message, which names the input and its allowed values.",
   ],
-  UnsupportedAction: ["This controller does not know the action.", "Use Suspend, Resume, Stop, Terminate or Retry."],
+  UnsupportedAction: [
+    "The controller does not support the requested action.",
+    "Use Suspend, Resume, Stop, Terminate or Retry.",
+  ],
 } as const;
 
 const pool = {
-  MinimumReplicasAvailable: ["All Pods of the pool are ready.", "Nothing."],
-  MinimumReplicasUnavailable: ["Not all Pods of the pool are ready.", "Look at the Pods of the Runtime."],
-  RolloutComplete: ["All Pods have the current template.", "Nothing."],
-  RolloutInProgress: ["Pods are being replaced.", "Wait, or look at the Pods that are not ready."],
-  Healthy: ["The pool works.", "Nothing."],
-  TemplateRefused: ["The Pod template is refused.", "The message has the field and what to write."],
-  ObjectRefused: [
-    "The API server refused an object that the pool needs beside its Pods.",
-    "The message has its answer; look at the rights of the controller and the policies of the namespace.",
+  MinimumReplicasAvailable: ["All of the Runtime's Pods are ready.", "No action is needed."],
+  MinimumReplicasUnavailable: ["Some of the Runtime's Pods are not ready.", "Check the Runtime's Pods."],
+  RolloutComplete: ["All Pods use the current template.", "No action is needed."],
+  RolloutInProgress: [
+    "Pods are being replaced.",
+    "Wait for the rollout to finish, or check the Pods that are not ready.",
   ],
-  PodsFailing: ["Pods of the pool cannot start.", "The message has the state of the Pods."],
+  Healthy: ["The Runtime is healthy.", "No action is needed."],
+  TemplateRefused: ["The Pod template was rejected.", "Correct the field that the message names."],
+  ObjectRefused: [
+    "The API server rejected an object that the Runtime's Pods depend on.",
+    "Read the API server's response in the message. Check the controller's permissions and the namespace's policies.",
+  ],
+  PodsFailing: ["The Runtime's Pods cannot start.", "Read the message, which contains the state of the Pods."],
 } as const;
 
 const template = {
-  Valid: ["The template compiles.", "Nothing."],
-  Invalid: ["The template does not compile.", "The message has the field and what to write."],
+  Valid: ["The Workflow or Action is valid.", "No action is needed."],
+  Invalid: ["The Workflow or Action is invalid.", "Correct the field that the message names."],
 } as const;
 
 const groups = { failures, waiting, runProgress, workspace, workflow, action, pool, template } as const;
@@ -251,9 +299,9 @@ export const retryableRunFailures = runFailureReasons.filter((reason) => !finalR
 
 /** Names of the registry by what they are about, in the order of the reference. */
 export const reasonGroups: readonly { readonly title: string; readonly reasons: readonly Reason[] }[] = [
-  { title: "A Run that waits", reasons: [...names(waiting), "WorkspaceLost"] },
-  { title: "An attempt that failed", reasons: names(failures) },
-  { title: "The course of a Run", reasons: names(runProgress) },
+  { title: "Waiting Runs", reasons: [...names(waiting), "WorkspaceLost"] },
+  { title: "Failed attempts", reasons: names(failures) },
+  { title: "Run progress", reasons: names(runProgress) },
   { title: "PersistentWorkspace", reasons: names(workspace) },
   { title: "WorkflowRun, jobs and steps", reasons: names(workflow) },
   { title: "WorkflowAction", reasons: names(action) },

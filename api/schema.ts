@@ -105,19 +105,27 @@ export const WorkingPath = (description: string) =>
 export const Conditions = () =>
   ListMap(
     Type.Object({
-      type: Type.String({ description: "What the condition is about.", maxLength: 316 }),
-      status: Enum(["True", "False", "Unknown"], { description: "Whether it holds." }),
-      reason: Type.String({ description: "One word from the reasons registry.", maxLength: 1024 }),
-      message: Type.String({ description: "A sentence for people.", maxLength: maxConditionMessageLength }),
-      lastTransitionTime: Time("When the status last changed."),
-      observedGeneration: Type.Optional(Type.Integer({ description: "Generation the condition was set for." })),
+      type: Type.String({ description: "Type of the condition.", maxLength: 316 }),
+      status: Enum(["True", "False", "Unknown"], { description: "Status of the condition." }),
+      reason: Type.String({
+        description: "Machine-readable reason for the condition's status. Run `krt explain REASON` for details.",
+        maxLength: 1024,
+      }),
+      message: Type.String({
+        description: "Human-readable details about the condition.",
+        maxLength: maxConditionMessageLength,
+      }),
+      lastTransitionTime: Time("Time at which the condition's status last changed."),
+      observedGeneration: Type.Optional(
+        Type.Integer({ description: "Generation of the object for which the condition was set." }),
+      ),
     }),
     ["type"],
-    { description: "Conditions for waiting and trouble.", maxItems: 16 },
+    { description: "Conditions that describe the current state of the object.", maxItems: 16 },
   );
 
 export const ObservedGeneration = () =>
-  Type.Optional(Type.Integer({ description: "The generation that this status was computed from.", format: "int64" }));
+  Type.Optional(Type.Integer({ description: "Generation of the object that this status reflects.", format: "int64" }));
 
 /** Rules that a field of a spec never changes, appears or disappears. */
 export function immutable(...fields: readonly string[]): CelRule[] {
@@ -141,9 +149,9 @@ export const Causes = () =>
   Type.Optional(
     AtomicList(
       Type.Object({
-        reason: Type.String({ description: "`Gate` or `GateOutput`.", maxLength: 63 }),
-        message: Type.String({ description: "Its name.", maxLength: 256 }),
+        reason: Type.String({ description: "Type of the cause: `Gate` or `GateOutput`.", maxLength: 63 }),
+        message: Type.String({ description: "Name of the gate or output.", maxLength: 256 }),
       }),
-      { description: "What a refusal is about, for programs.", maxItems: 8 },
+      { description: "Machine-readable details about why the request was rejected.", maxItems: 8 },
     ),
   );

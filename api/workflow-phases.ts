@@ -1,6 +1,30 @@
-import type { JobPhase, StepPhase, WorkflowRunPhase } from "./kinds/workflow-run.ts";
-
 export const workflowRunPhases = ["Pending", "Running", "Suspended", "Stopping", "Succeeded", "Failed"] as const;
+export type WorkflowRunPhase = (typeof workflowRunPhases)[number];
+
+export const jobPhases = [
+  "Waiting",
+  "Queued",
+  "Running",
+  "Suspended",
+  "Stopping",
+  "Succeeded",
+  "Failed",
+  "Cancelled",
+  "Skipped",
+] as const;
+export type JobPhase = (typeof jobPhases)[number];
+
+export const stepPhases = [
+  "Waiting",
+  "Running",
+  "Suspended",
+  "Stopping",
+  "Succeeded",
+  "Failed",
+  "Cancelled",
+  "Skipped",
+] as const;
+export type StepPhase = (typeof stepPhases)[number];
 
 const ended: ReadonlySet<JobPhase | StepPhase | WorkflowRunPhase> = new Set([
   "Succeeded",

@@ -18,7 +18,7 @@ export const noOutcome: AttemptOutcome = { kind: "Failed", reason: "AttemptLost"
 export const executorRestarted: AttemptOutcome = {
   kind: "Failed",
   reason: "AttemptLost",
-  message: "the executor restarted and does not know the attempt any more",
+  message: "the executor restarted and lost track of the attempt",
 };
 
 type FailedOutcome = Extract<AttemptOutcome, { kind: "Failed" }>;
@@ -52,7 +52,7 @@ export function withOutputs(outcome: AttemptOutcome | undefined, outputs: Output
 export function withoutOutputs(outcome: AttemptOutcome | undefined, why: string): AttemptOutcome | undefined {
   if (outcome?.kind !== "Failed" && outcome?.kind !== "Cancelled") return outcome;
   const { outputs: _, ...rest } = outcome;
-  return { ...rest, message: `${outcome.message}; its outputs are not recorded: ${why}` };
+  return { ...rest, message: `${outcome.message}; its outputs were not recorded: ${why}` };
 }
 
 /** The Run event that tells an outcome. */

@@ -45,90 +45,92 @@ const base = setup({
 const chart = base.createStateConfig({
   states: {
     Assigned: {
-      description: "The Run is assigned to this Pod; nothing was done about it by this agent process yet.",
+      description: "The Run is assigned to this Pod, and this agent process has not acted on it yet.",
       on: {
         ADMIT: {
           target: "Claiming",
           actions: "claim",
-          description: "The Pod has room for it.",
+          description: "The Pod has capacity for the Run.",
           meta: { writer: "agent" },
         },
         REFUSE: {
           target: "Reporting",
           actions: [remember(moves.handBack), "report"],
-          description: "The Pod has no room or takes no new work: the Run is handed back.",
+          description: "The Pod is full or is not accepting new work, so the agent returns the Run to the scheduler.",
           meta: { writer: "agent", reason: "HandedBack" },
         },
         CANCEL: {
           target: "Reporting",
           actions: [remember(moves.cancel), "report"],
-          description: "Termination was asked for before the claim.",
+          description: "Termination was requested before the agent claimed the Run.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
         RESUME: [
           {
             guard: { type: "isKnown", params: ({ event }) => event },
             target: "Executing",
-            description: "After a restart: the executor knows the attempt, at work or with its exit code.",
+            description:
+              "The agent restarted, and the executor still has the attempt, which is either running or finished.",
             meta: { writer: "agent" },
           },
           {
             guard: { type: "neverStarted", params: ({ event }) => event },
             target: "Preparing",
             actions: "prepare",
-            description: "After a restart: claimed, and never given to the executor, which is older than the claim.",
+            description:
+              "The agent restarted after it claimed the Run. The executor has not restarted since the claim, and never received the attempt.",
             meta: { writer: "agent" },
           },
           {
             target: "Killing",
             actions: [remember(moves.lose), "kill"],
-            description: "After a restart: the executor has restarted too, so nobody knows what became of the program.",
+            description: "Both the agent and the executor restarted, so the outcome of the program is unknown.",
             meta: { writer: "agent", reason: "AttemptLost" },
           },
         ],
         FENCED: {
           target: "Done",
-          description: "The Run is not ours any more; nothing was done about it.",
+          description: "The Run is no longer assigned to this Pod. The agent had not started any work on it.",
           meta: { writer: "agent" },
         },
       },
     },
     Claiming: {
-      description: "The claim is being written. Whatever else is asked of the Run waits for the answer.",
+      description: "The agent is writing its claim to the Run's status. Other events wait until the write completes.",
       on: {
         CLAIMED: {
           target: "Preparing",
           actions: "prepare",
-          description: "The claim is stored: from here on the attempt exists.",
+          description: "The claim is stored. The attempt exists from this point on.",
           meta: { writer: "agent" },
         },
         FENCED: {
           target: "Done",
-          description: "The race is lost: the Run was taken back, changed hands or is gone.",
+          description: "The claim failed because the Run was unassigned, reassigned or deleted.",
           meta: { writer: "agent" },
         },
       },
     },
     atWork: {
-      description: "From the claim to the last upload.",
+      description: "The attempt is active, from the claim until the last artifact is uploaded.",
       states: {
         limited: {
           description:
-            "The time limit counts from the claim until the program has ended; what follows is bounded by its own effects.",
+            "The Run's timeout applies from the claim until the program exits. Later operations have separate time limits.",
           states: {
             Preparing: {
-              description: "Directories are made, the source is fetched.",
+              description: "The agent is creating directories and fetching the source.",
               on: {
                 PREPARED: {
                   target: "Staging",
                   actions: "stage",
-                  description: "Directory and source are in place.",
+                  description: "The directories and the source are ready.",
                   meta: { writer: "agent" },
                 },
                 FAILED: {
                   target: "Reporting",
                   actions: [remember(moves.fail), "report"],
-                  description: "No source, no workspace or no Secret.",
+                  description: "The source, the workspace or a Secret is unavailable.",
                   meta: {
                     writer: "agent",
                     reason: ["SourceFailed", "SecretNotAvailable", "WorkspaceLost", "StartFailed"],
@@ -137,50 +139,52 @@ const chart = base.createStateConfig({
               },
             },
             Staging: {
-              description: "Artifact inputs are put in place.",
+              description: "The agent is downloading the artifact inputs.",
               on: {
                 STAGED: {
                   target: "Starting",
                   actions: "start",
-                  description: "Artifact inputs are in place.",
+                  description: "The artifact inputs are ready.",
                   meta: { writer: "agent" },
                 },
                 FAILED: {
                   target: "Reporting",
                   actions: [remember(moves.fail), "report"],
-                  description: "An artifact input is missing, wrong or unsafe, or the store is down.",
+                  description: "An artifact input is missing, invalid or unsafe, or the artifact store is unavailable.",
                   meta: { writer: "agent", reason: ["ArtifactInputFailed", "ArtifactStoreUnavailable"] },
                 },
               },
             },
             withExecutor: {
-              description: "What the executor has, or may have, is ended before anything is reported.",
+              description:
+                "The executor has, or may have, the attempt. Its processes are stopped before any result is reported.",
               states: {
                 Starting: {
-                  description: "The executor is asked to start the program.",
+                  description: "The agent is asking the executor to start the program.",
                   on: {
                     STARTED: {
                       target: "Executing",
-                      description: "The program runs.",
+                      description: "The program has started.",
                       meta: { writer: "agent" },
                     },
                   },
                 },
                 Executing: {
-                  description: "The program runs.",
+                  description: "The program is running.",
                   on: {
                     EXIT: [
                       {
                         guard: { type: "exitedWell", params: ({ event }) => event },
                         target: "Collecting",
                         actions: "collect",
-                        description: "Exit code 0: its results are read.",
+                        description: "The program exited with code 0. The agent collects its results.",
                         meta: { writer: "agent" },
                       },
                       {
                         target: "Salvaging",
                         actions: [remember(moves.exitBadly), "collect"],
-                        description: "Another exit code: the attempt failed. What it wrote before is read.",
+                        description:
+                          "The program exited with a non-zero code, so the attempt has failed. The agent reads any outputs that the program wrote.",
                         meta: { writer: "agent", reason: ["ExitNonZero", "OutOfMemory"] },
                       },
                     ],
@@ -192,7 +196,7 @@ const chart = base.createStateConfig({
                   target: "Killing",
                   actions: [remember(moves.fail), "kill"],
                   description:
-                    "It did not start, or the executor does not know it any more: what may be left is ended first.",
+                    "The program did not start, or the executor lost track of it. The agent first stops any remaining processes.",
                   meta: { writer: "agent", reason: ["StartFailed", "AttemptLost", "OutOfMemory", "PodOutOfMemory"] },
                 },
               },
@@ -202,13 +206,13 @@ const chart = base.createStateConfig({
             TIMEOUT: {
               target: "Killing",
               actions: [remember(moves.timeOut), "kill"],
-              description: "The attempt ran longer than spec.timeout: whatever is at work is ended first.",
+              description: "The attempt exceeded spec.timeout. The agent first stops any work in progress.",
               meta: { writer: "agent", reason: "Timeout" },
             },
           },
         },
         Collecting: {
-          description: "The program has ended well; its outputs are read and its artifacts listed.",
+          description: "The program succeeded. The agent is reading its outputs and listing its artifacts.",
           on: {
             COLLECTED: [
               {
@@ -221,20 +225,20 @@ const chart = base.createStateConfig({
               {
                 target: "Reporting",
                 actions: [remember(moves.succeed), "report"],
-                description: "There are none.",
+                description: "There are no artifacts to store.",
                 meta: { writer: "agent" },
               },
             ],
             FAILED: {
               target: "Reporting",
               actions: [remember(moves.failToCollect), "report"],
-              description: "Outputs or artifacts break a rule or a limit.",
+              description: "The outputs or artifacts are invalid or exceed a limit.",
               meta: { writer: "agent", reason: ["OutputsInvalid", "OutputsTooLarge", "ArtifactInvalid"] },
             },
           },
         },
         Uploading: {
-          description: "Artifacts are stored.",
+          description: "The agent is uploading the artifacts.",
           on: {
             UPLOADED: {
               target: "Reporting",
@@ -245,7 +249,7 @@ const chart = base.createStateConfig({
             FAILED: {
               target: "Reporting",
               actions: [remember(moves.failToUpload), "report"],
-              description: "An artifact breaks a rule or a limit, or the store did not answer in time.",
+              description: "An artifact is invalid or exceeds a limit, or the artifact store did not respond in time.",
               meta: { writer: "agent", reason: ["ArtifactInvalid", "ArtifactStoreUnavailable"] },
             },
           },
@@ -255,19 +259,20 @@ const chart = base.createStateConfig({
         CANCEL: {
           target: "Killing",
           actions: [remember(moves.cancel), "kill"],
-          description: "Termination was asked for: whatever is at work is ended first.",
+          description: "Termination was requested. The agent first stops any work in progress.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
         FENCED: {
           target: "Killing",
           actions: [remember(moves.tellNothing), "kill"],
-          description: "The Run is not ours any more: whatever is at work is ended, and nothing is reported.",
+          description:
+            "The Run is no longer assigned to this Pod. The agent stops any work in progress and does not report a result.",
           meta: { writer: "agent" },
         },
       },
     },
     Killing: {
-      description: "The effect under way is aborted and every process of the attempt is ended.",
+      description: "The agent is aborting the current operation and stopping every process of the attempt.",
       on: {
         GONE: [
           {
@@ -275,73 +280,75 @@ const chart = base.createStateConfig({
             target: "Salvaging",
             actions: "collect",
             description:
-              "Nothing is left of a program that was cancelled or out of time: what it wrote before is read.",
+              "All processes of the cancelled or timed-out program have exited. The agent reads any outputs that the program wrote.",
             meta: { writer: "agent" },
           },
           {
             guard: "hasOutcome",
             target: "Reporting",
             actions: "report",
-            description: "Nothing is left: the Run may be told.",
+            description: "All processes have exited, so the agent can report the outcome.",
             meta: { writer: "agent" },
           },
           {
             target: "Done",
             actions: ["cleanup", "forget"],
-            description: "Nothing is left of an attempt that is not ours to report.",
+            description:
+              "All processes have exited. The agent does not report an outcome, because the Run is no longer assigned to this Pod.",
             meta: { writer: "agent" },
           },
         ],
         FENCED: {
           guard: "hasOutcome",
           actions: remember(moves.tellNothing),
-          description: "The Run is not ours any more: nothing will be reported.",
+          description: "The Run is no longer assigned to this Pod, so the agent will not report an outcome.",
           meta: { writer: "agent" },
         },
       },
     },
     Salvaging: {
       description:
-        "The attempt ends without success, and nothing of it is at work any more; its outputs are read. Artifacts are those of a success.",
+        "The attempt did not succeed, and its processes have exited. The agent is reading its outputs. Artifacts are stored only for successful attempts.",
       on: {
         COLLECTED: {
           target: "Reporting",
           actions: [remember(moves.salvage), "report"],
-          description: "The outputs that it wrote are known.",
+          description: "The agent has read the outputs.",
           meta: { writer: "agent" },
         },
         FAILED: {
           target: "Reporting",
           actions: [remember(moves.failToSalvage), "report"],
-          description: "Its outputs break a rule or a limit: the message says so, the reason stays.",
+          description:
+            "The outputs are invalid or exceed a limit. The message reports this, and the failure reason does not change.",
           meta: { writer: "agent" },
         },
         FENCED: {
           target: "Done",
           actions: ["cleanup", "forget"],
-          description: "Somebody else has written what became of the Run, or it is gone.",
+          description: "Another component has already recorded the outcome of the Run, or the Run was deleted.",
           meta: { writer: "agent" },
         },
       },
     },
     Reporting: {
-      description: "The outcome is being written. Nothing of the attempt is at work any more.",
+      description: "The agent is writing the outcome to the Run's status. All processes of the attempt have exited.",
       on: {
         REPORTED: {
           target: "Done",
           actions: ["cleanup", "forget"],
-          description: "The outcome is stored: files and the executor's memory of it may go.",
+          description: "The outcome is stored. The attempt's files and the executor's record of it can be removed.",
           meta: { writer: "agent" },
         },
         FENCED: {
           target: "Done",
           actions: ["cleanup", "forget"],
-          description: "Somebody else has written what became of the Run, or it is gone.",
+          description: "Another component has already recorded the outcome of the Run, or the Run was deleted.",
           meta: { writer: "agent" },
         },
       },
     },
-    Done: { tags: ["terminal"], description: "Nothing is left to do for this attempt." },
+    Done: { tags: ["terminal"], description: "The agent has finished with this attempt." },
   },
 });
 
@@ -351,7 +358,8 @@ const chart = base.createStateConfig({
  */
 export const attemptMachine = base.createMachine({
   id: "attempt",
-  description: "One attempt of a Run, inside the agent of its Pod. Nothing is reported before its processes are gone.",
+  description:
+    "One attempt of a Run, as tracked by the agent in its Pod. The agent reports the outcome only after all processes of the attempt have exited.",
   context: {},
   initial: "Assigned",
   states: flatten(chart),

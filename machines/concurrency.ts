@@ -33,46 +33,50 @@ export const concurrencyMachine = setup({
 }).createMachine({
   id: "concurrency",
   description:
-    "Of a concurrency group one run or job is in progress and one is pending. Each leaves the group with its end.",
+    "In a concurrency group, at most one run or job is in progress and at most one is pending. Each member leaves the group when it finishes.",
   context: { status: { group: "", joinTime: "" } },
   initial: "Pending",
   states: {
     Pending: {
-      description: "It would begin, and waits for its turn.",
+      description: "The run or job is ready to start and is waiting for its turn.",
       on: {
         WAIT: {
           guard: { type: "waitIsNews", params: ({ event }) => event },
           actions: write(say),
-          description: "Whom it waits for is written for people.",
+          description: "The status message names the member that this one is waiting for.",
           meta: { writer: "controller" },
         },
         PROCEED: {
           target: "InProgress",
           actions: write(proceed),
-          description: "Nobody is before it any more.",
+          description: "No other member is ahead of this one.",
           meta: { writer: "controller" },
         },
         SUPERSEDE: {
           target: "Cancelled",
           actions: write(say),
-          description: "A later one waits in its place, or it would wait for the run that it is a part of.",
+          description:
+            "A newer member has replaced this one, or this member would have to wait for the run that it belongs to.",
           meta: { writer: "controller" },
         },
       },
     },
     InProgress: {
-      description: "It is its turn, until it has ended.",
+      description: "The run or job holds the group until it finishes.",
       on: {
         SUPERSEDE: {
           target: "Cancelling",
           actions: write(say),
-          description: "A later one says cancel-in-progress.",
+          description: "A newer member specifies cancel-in-progress.",
           meta: { writer: "controller" },
         },
       },
     },
-    Cancelling: { tags: ["terminal"], description: "It is stopped; the next one waits until it has cleaned up." },
-    Cancelled: { tags: ["terminal"], description: "It ends without having begun." },
+    Cancelling: {
+      tags: ["terminal"],
+      description: "The run or job is being stopped. The next member waits until cleanup is complete.",
+    },
+    Cancelled: { tags: ["terminal"], description: "The run or job is cancelled before it starts." },
   },
 });
 

@@ -4,7 +4,6 @@
  */
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
-import type { WorkflowRunEvent } from "./workflow-run.ts";
 
 /** A step or job whose child is at work, or was asked to end and has not. */
 export function isActive(member: { readonly phase: StepStatus["phase"] | JobStatus["phase"] }): boolean {
@@ -63,11 +62,14 @@ export function progressOf(jobs: Readonly<Record<string, JobStatus>>): string {
   return `${all.filter((job) => hasEnded(job.phase)).length}/${all.length}`;
 }
 
+/** The events of the WorkflowRun statechart that follow from the phases of its jobs. */
+type JobsEvent = { type: "JOBS_ENDED" | "JOB_FAILED" | "JOBS_SUCCEEDED"; now: number };
+
 /**
- * The event that the jobs of a workflow make due.
+ * Returns the event that the jobs of a workflow trigger, if any.
  * @param now milliseconds since the epoch.
  */
-export function workflowRunEvent(run: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
+export function workflowRunEvent(run: WorkflowRunStatus, now: number): JobsEvent | undefined {
   const jobs = Object.values(run.jobs ?? {});
   if (run.phase === "Stopping")
     return jobs.every(({ phase }) => hasEnded(phase)) ? { type: "JOBS_ENDED", now } : undefined;

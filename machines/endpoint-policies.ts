@@ -46,7 +46,7 @@ function agentEndpointPolicy(): AdmissionPolicy {
   ].join(" && ");
   return {
     name: "leases-endpoints",
-    description: "Only the agent of a Pod publishes an address and a certificate in the Lease of that Pod.",
+    description: "Only the agent of a Pod can publish an address and a certificate in that Pod's Lease.",
     rules: [writesOf("coordination.k8s.io", "leases")],
     matchConditions: [{ name: "has-an-endpoint", expression: hasEndpoint("object") }],
     variables: [{ name: "isPolicyAdmin", expression: isPolicyAdmin }],
@@ -67,7 +67,8 @@ function callerKeysPolicy({ namespace, name }: Release): AdmissionPolicy {
   const isOwner = `request.userInfo.username + '-keys' == 'system:serviceaccount:' + request.namespace + ':' + object.metadata.name`;
   return {
     name: "caller-keys",
-    description: "Only the run-extension-api and the gateway publish the keys that agents accept from them.",
+    description:
+      "Only the extension API server and the gateway can publish the keys with which they authenticate to agents.",
     rules: [writesOf("", "configmaps", [`${name}-run-extension-api-keys`, `${name}-gateway-keys`])],
     matchConditions: [{ name: "release-namespace", expression: `request.namespace == ${quoted(namespace)}` }],
     variables: [{ name: "isPolicyAdmin", expression: isPolicyAdmin }],
@@ -90,7 +91,7 @@ function gatewayAddressPolicy({ namespace, name }: Release): AdmissionPolicy {
   const isUnchanged = `${isUpdate} && ${orEmpty("object.data", "{}")} == ${orEmpty("oldObject.data", "{}")}`;
   return {
     name: "gateway-address",
-    description: "Only the installer and the gateway publish the address and the CA of the gateway.",
+    description: "Only the installer and the gateway can publish the gateway's address and CA.",
     rules: [writesOf("", "configmaps", [gatewayAddress.name])],
     matchConditions: [
       { name: "public-namespace", expression: `request.namespace == ${quoted(gatewayAddress.namespace)}` },

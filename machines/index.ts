@@ -138,7 +138,9 @@ export const lifecycles: readonly Lifecycle[] = [
 export function lifecycle(name: string): Lifecycle {
   const found = lifecycles.find((each) => each.name === name);
   if (found === undefined)
-    throw new RangeError(`no statechart "${name}"; there are ${lifecycles.map((each) => each.name).join(", ")}`);
+    throw new RangeError(
+      `unknown statechart "${name}"; the statecharts are ${lifecycles.map((each) => each.name).join(", ")}`,
+    );
   return found;
 }
 

@@ -53,49 +53,50 @@ export const jobMatrixMachine = setup({
   },
 }).createMachine({
   id: "job-matrix",
-  description: "A job with a matrix stands for its instances: they run, and its phase follows from theirs.",
+  description:
+    "A matrix job represents a group of instances. The instances do the work, and the job's phase is derived from their phases.",
   context: { status: {} },
   initial: "Waiting",
   states: {
     Waiting: {
-      description: "Jobs that it needs have not ended yet.",
+      description: "The job is waiting for the jobs in `needs` to finish.",
       on: {
         EXPAND: {
           target: "Running",
           actions: write(moves.expand),
-          description: "Everything that it needs is there: its instances are listed.",
+          description: "The job's dependencies are satisfied. Its instances are added to the status.",
           meta: { writer: "controller" },
         },
         ...neverBegins({ fail: moves.close, skip: moves.close, skipReasons: moves.jobSkipReasons }),
       },
     },
     Running: {
-      description: "Its instances run, or wait for their turn.",
+      description: "The instances are running or waiting to start.",
       on: {
         INSTANCES_SUCCEEDED: {
           target: "Succeeded",
           actions: write(moves.succeed),
-          description: "Every instance ended well; their outputs are put together.",
+          description: "Every instance succeeded. Their outputs are merged.",
           meta: { writer: "controller" },
         },
         INSTANCE_FAILED: {
           target: "Failed",
           actions: write(moves.close),
-          description: "Every instance ended, not all of them well.",
+          description: "Every instance has finished, and at least one did not succeed.",
           meta: { writer: "controller", reason: instanceFailedReasons },
         },
         INSTANCES_CANCELLED: {
           target: "Cancelled",
           actions: write(moves.close),
-          description: "Every instance ended, since the workflow must end.",
+          description: "Every instance has finished because the workflow is stopping.",
           meta: { writer: "controller", reason: moves.jobCancelReasons },
         },
       },
     },
-    Succeeded: { tags: ["terminal"], description: "Every instance ended well." },
-    Failed: { tags: ["terminal"], description: "An instance ended badly, or the matrix could not be read." },
-    Cancelled: { tags: ["terminal"], description: "Its instances were ended because the workflow had to end." },
-    Skipped: { tags: ["terminal"], description: "It never ran." },
+    Succeeded: { tags: ["terminal"], description: "Every instance succeeded." },
+    Failed: { tags: ["terminal"], description: "An instance failed, or the matrix could not be evaluated." },
+    Cancelled: { tags: ["terminal"], description: "The instances were cancelled because the workflow was stopping." },
+    Skipped: { tags: ["terminal"], description: "The job did not run." },
   },
 });
 

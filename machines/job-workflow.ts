@@ -93,46 +93,47 @@ export const jobWorkflowMachine = setup({
   },
 }).createMachine({
   id: "job-workflow",
-  description: "A job that uses a Workflow is one child WorkflowRun: created once, followed to its end.",
+  description: "A job that uses a Workflow creates one child WorkflowRun and tracks it until it finishes.",
   context: { status: {} },
   initial: "Waiting",
   states: {
     Waiting: {
-      description: "Jobs that it needs have not ended yet.",
+      description: "The job is waiting for the jobs in `needs` to finish.",
       on: {
         READY: {
           target: "Queued",
           actions: write(queue),
-          description: "Everything that it needs is there.",
+          description: "The job's dependencies are satisfied.",
           meta: { writer: "controller" },
         },
         ...neverBegins({ fail: moves.close, skip: moves.close, skipReasons: moves.jobSkipReasons }),
       },
     },
     Queued: {
-      description: "Ready; waits for a place under spec.parallelism, or for the time of its next attempt.",
+      description:
+        "The job is ready. It is waiting for a free slot under spec.parallelism, or for the start time of its next attempt.",
       on: {
         START: {
           target: "Running",
           actions: [write(order), "createWorkflowRun"],
-          description: "There is a place for it: the name of the child is recorded, then the child is created.",
+          description: "A slot is free. The controller records the name of the child WorkflowRun and then creates it.",
           meta: { writer: "controller" },
         },
         SKIP: {
           target: "Skipped",
           actions: write(moves.close),
-          description: "The workflow ends before there was a place for it.",
+          description: "The workflow is stopping before the job got a slot.",
           meta: { writer: "controller", reason: moves.jobSkipReasons },
         },
       },
     },
     Running: {
-      description: "Its child was ordered; startTime appears once it was seen to exist.",
+      description: "The child WorkflowRun has been requested. startTime is set once the controller observes it.",
       on: {
         CHILD_SEEN: {
           guard: "notSeen",
           actions: write(see),
-          description: "The child exists.",
+          description: "The child WorkflowRun exists.",
           meta: { writer: "controller" },
         },
         ...followsChild({
@@ -146,38 +147,41 @@ export const jobWorkflowMachine = setup({
         RETRY: {
           target: "Queued",
           actions: write(moves.repeat),
-          description: "The child failed: another attempt, with another child.",
+          description: "The child WorkflowRun failed. The job is retried with a new child.",
           meta: { writer: "controller", reason: "BackingOff" },
         },
         CANCEL: {
           target: "Stopping",
           actions: write(moves.stop),
-          description: "The workflow must end, and its child sees that.",
+          description: "The workflow is stopping, and the child WorkflowRun stops with it.",
           meta: { writer: "controller", reason: moves.jobCancelReasons },
         },
       },
     },
     Stopping: {
-      description: "The workflow must end, and its child has not ended yet.",
+      description: "The workflow is stopping, and the child WorkflowRun has not finished yet.",
       on: {
         CHILD_ENDED: {
           target: "Cancelled",
           actions: write(moves.stopped),
-          description: "The child has ended, however it did.",
+          description: "The child WorkflowRun has finished, with any outcome.",
           meta: { writer: "controller", reason: moves.jobCancelReasons },
         },
         CHILD_MISSING: {
           target: "Cancelled",
           actions: write(moves.stopped),
-          description: "There is no child to end.",
+          description: "There is no child WorkflowRun to stop.",
           meta: { writer: "controller", reason: moves.jobCancelReasons },
         },
       },
     },
-    Succeeded: { tags: ["terminal"], description: "Its child succeeded." },
-    Failed: { tags: ["terminal"], description: "Its child failed, was deleted, or could not be created." },
-    Cancelled: { tags: ["terminal"], description: "Its child was ended because the workflow had to end." },
-    Skipped: { tags: ["terminal"], description: "It never ran." },
+    Succeeded: { tags: ["terminal"], description: "The child WorkflowRun succeeded." },
+    Failed: { tags: ["terminal"], description: "The child WorkflowRun failed, was deleted, or could not be created." },
+    Cancelled: {
+      tags: ["terminal"],
+      description: "The child WorkflowRun was cancelled because the workflow was stopping.",
+    },
+    Skipped: { tags: ["terminal"], description: "The job did not run." },
   },
 });
 

@@ -13,17 +13,19 @@ export type { JobEffect, JobEvent } from "./job-parts.ts";
 /** The life of a job with steps: its phase follows from theirs. */
 export const jobMachine = charts.createMachine({
   id: "job",
-  description: "A job is a chain of steps that share one workspace; its phase follows from theirs.",
+  description:
+    "A job is a sequence of steps that share one workspace. The job's phase is derived from the phases of its steps.",
   context: { status: {} },
   initial: "Waiting",
   states: {
     Waiting: {
-      description: "Jobs that it needs have not ended yet.",
+      description: "The job is waiting for the jobs in `needs` to finish.",
       on: {
         READY: {
           target: "Queued",
           actions: [write(moves.ready), "createWorkspace"],
-          description: "Everything that it needs is there: its steps are listed, its workspace is created.",
+          description:
+            "The job's dependencies are satisfied. Its steps are added to the status, and its workspace is created.",
           meta: { writer: "controller" },
         },
         ...neverBegins({ fail: moves.end, skip: moves.end, skipReasons: moves.jobSkipReasons }),
@@ -31,38 +33,40 @@ export const jobMachine = charts.createMachine({
     },
     Queued: {
       description:
-        "Ready; waits for a place under spec.parallelism, or for the time of its next attempt. Its workspace exists or is being created.",
+        "The job is ready. It is waiting for a free slot under spec.parallelism, or for the start time of its next attempt. Its workspace exists or is being created.",
       on: {
         START: {
           target: "Running",
           actions: write(moves.start),
-          description: "There is a place for it: its first step may start.",
+          description: "A slot is free, so the first step can start.",
           meta: { writer: "controller" },
         },
         SKIP: {
           target: "Skipped",
           actions: write(moves.end),
-          description: "The workflow ends before there was a place for it.",
+          description: "The workflow is stopping before the job got a slot.",
           meta: { writer: "controller", reason: moves.jobSkipReasons },
         },
         ...whileQueued,
       },
     },
     Running: {
-      description: "Its steps run one after the other.",
+      description: "The steps are running in order.",
       on: {
         STEPS: [
           {
             guard: { type: "aGateWaits", params: ({ event }) => event },
             target: "Suspended",
             actions: write(moves.followSteps),
-            description: "A gate waits from now on; artifacts of a step that succeeded replace those of the same name.",
+            description:
+              "A gate has started waiting. The artifacts of a successful step replace earlier artifacts with the same name.",
             meta: { writer: "controller", reason: "WaitsForResume" },
           },
           {
             guard: { type: "stepsChanged", params: ({ event }) => event },
             actions: write(moves.followSteps),
-            description: "A step moved; artifacts of a step that succeeded replace those of the same name.",
+            description:
+              "The status of a step changed. The artifacts of a successful step replace earlier artifacts with the same name.",
             meta: { writer: "controller" },
           },
         ],
@@ -71,62 +75,64 @@ export const jobMachine = charts.createMachine({
         TIME_OUT: {
           target: "Stopping",
           actions: write(moves.askToEnd, { reason: "Timeout" }),
-          description: "It took longer than its timeout: the step at work is asked to end.",
+          description: "The job exceeded its timeout. The running step is asked to stop.",
           meta: { writer: "controller", reason: "Timeout" },
         },
         RETRY: {
           guard: "mayRepeat",
           target: "Queued",
           actions: [write(moves.repeat), "createWorkspace"],
-          description: "The attempt failed: another one, from the first step, in a new workspace.",
+          description: "The attempt failed. The job is retried from its first step in a new workspace.",
           meta: { writer: "controller", reason: "BackingOff" },
         },
         CANCEL: {
           target: "Stopping",
           actions: write(moves.askToEnd),
-          description: "The workflow must end: the step at work is asked to.",
+          description: "The workflow is stopping. The running step is asked to stop.",
           meta: { writer: "controller", reason: moves.jobCancelReasons },
         },
       },
     },
     Suspended: {
-      description: "A gate of it waits for a Resume; its time goes on, and its files stay.",
+      description:
+        "A gate in the job is waiting to be resumed. The job's timeout keeps counting, and its files are kept.",
       on: {
         STEPS: {
           guard: { type: "stepsChanged", params: ({ event }) => event },
           target: "Running",
           actions: write(moves.followSteps),
-          description: "The gate waits no longer.",
+          description: "The gate is no longer waiting.",
           meta: { writer: "controller" },
         },
         TIME_OUT: {
           target: "Stopping",
           actions: write(moves.askToEnd, { reason: "Timeout" }),
-          description: "It took longer than its timeout: the gate has to end.",
+          description: "The job exceeded its timeout. The gate is cancelled.",
           meta: { writer: "controller", reason: "Timeout" },
         },
         WORKSPACE_LOST: {
           target: "Stopping",
           actions: write(moves.stop, { reason: "WorkspaceLost" }),
           description:
-            "Its files are gone and a step behind the gate would need them: nobody is asked for leave any more.",
+            "The workspace was lost, and a step after the gate needs its files. The job stops waiting for approval.",
           meta: { writer: "controller", reason: "WorkspaceLost" },
         },
         CANCEL: {
           target: "Stopping",
           actions: write(moves.askToEnd),
-          description: "The workflow must end, and the gate with it.",
+          description: "The workflow is stopping. The gate is cancelled.",
           meta: { writer: "controller", reason: moves.jobCancelReasons },
         },
       },
     },
     Stopping: {
-      description: "It must end: the step at work was asked to, and steps that clean up may still run.",
+      description: "The job is stopping. The running step has been asked to stop, and cleanup steps can still run.",
       on: {
         STEPS: {
           guard: { type: "stepsChanged", params: ({ event }) => event },
           actions: write(moves.setSteps),
-          description: "A step ended as asked; one that cleans up began, moved, or does not apply.",
+          description:
+            "A step has stopped as requested, or a cleanup step has started, changed status or been skipped.",
           meta: { writer: "controller" },
         },
         STEPS_ENDED: [
@@ -135,14 +141,14 @@ export const jobMachine = charts.createMachine({
             target: "Cancelled",
             actions: write(moves.stopped, { continued: false }),
             description:
-              "No step is at work or is to clean up any more, as the workflow wanted; the others are skipped.",
+              "The job has stopped at the workflow's request, and no running or cleanup steps remain. The other steps are skipped.",
             meta: { writer: "controller", reason: moves.jobCancelReasons },
           },
           {
             guard: "noStepIsActive",
             target: "Failed",
             actions: write(moves.stopped),
-            description: "No step is at work or is to clean up any more in a job that could not go on.",
+            description: "The job could not continue, and no running or cleanup steps remain.",
             meta: { writer: "controller", reason: ["NameCollision", "ChildRefused", "WorkspaceLost", "Timeout"] },
           },
         ],
@@ -150,15 +156,16 @@ export const jobMachine = charts.createMachine({
           guard: "mayRepeat",
           target: "Queued",
           actions: [write(moves.repeat), "createWorkspace"],
-          description: "The step has ended as asked, and the job may begin again: another attempt in a new workspace.",
+          description:
+            "The step has stopped as requested, and the job has attempts left. The job is retried in a new workspace.",
           meta: { writer: "controller", reason: "BackingOff" },
         },
       },
     },
-    Succeeded: { tags: ["terminal"], description: "Every step ended well." },
-    Failed: { tags: ["terminal"], description: "A step ended badly, or the job could not be started or continued." },
-    Cancelled: { tags: ["terminal"], description: "It was ended because the workflow had to end." },
-    Skipped: { tags: ["terminal"], description: "It never ran." },
+    Succeeded: { tags: ["terminal"], description: "Every step succeeded." },
+    Failed: { tags: ["terminal"], description: "A step failed, or the job could not start or continue." },
+    Cancelled: { tags: ["terminal"], description: "The job was cancelled because the workflow was stopping." },
+    Skipped: { tags: ["terminal"], description: "The job did not run." },
   },
 });
 

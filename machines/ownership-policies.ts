@@ -16,7 +16,7 @@ export function childrenPolicy(controller: string, mayOverride: string): Admissi
   const owners = (object: string) => `${controllersOf(object, "WorkflowRun")}.map(o, o.uid)`;
   return {
     name: "workflowruns-children",
-    description: "Only the controller makes what a WorkflowRun controls.",
+    description: "Only the controller can create objects that a WorkflowRun controls.",
     rules: [
       {
         apiGroups: [group],
@@ -35,7 +35,7 @@ export function childrenPolicy(controller: string, mayOverride: string): Admissi
       {
         expression: `request.operation == 'UPDATE' && ${owners("object")}.all(uid, uid in ${owners("oldObject")})`,
         messageExpression:
-          "request.userInfo.username + ' may not make an object that a WorkflowRun controls: only the controller does; leave that ownerReference out, or set its controller to false'",
+          "request.userInfo.username + ' may not set a WorkflowRun as the controller of an object, because only the kruntimes controller may do that; remove the ownerReference, or set its controller field to false'",
         reason: "Forbidden",
       },
     ],
@@ -71,7 +71,8 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
   return [
     {
       name: "controller-objects",
-      description: "The controller writes only ReplicaSets and identities that belong to a Runtime.",
+      description:
+        "The controller can only write ReplicaSets, ServiceAccounts, RoleBindings and NetworkPolicies that belong to a Runtime.",
       rules: [
         {
           apiGroups: ["apps"],
@@ -108,27 +109,27 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
       validations: [
         {
           expression: `variables.released || (size(variables.owners) == 1 && (request.operation != 'UPDATE' || variables.leftOver || ${runtimeOf("oldObject")}.exists(o, o.uid == variables.owners[0].uid)))`,
-          messageExpression: `'the controller may write ' + ${kind} + ' of Runtimes only'`,
+          messageExpression: `'the controller may only write ' + ${kind} + ' that belong to a Runtime'`,
           reason: "Forbidden",
         },
         {
           expression: `${kind} == 'replicasets' || variables.released || (size(variables.owners) == 1 && variables.item.metadata.name == ${identity})`,
-          messageExpression: `'the controller may write only the ' + ${kind} + ' that is named after its Runtime'`,
+          messageExpression: `'the controller may only write ' + ${kind} + ' that are named after their Runtime'`,
           reason: "Forbidden",
         },
         {
           expression: `${kind} != 'replicasets' || ${isDeleted} || (size(variables.owners) == 1 && has(object.spec.template.spec.serviceAccountName) && object.spec.template.spec.serviceAccountName == ${identity} && ${pooled("object.spec.template.metadata.labels")})`,
-          messageExpression: "'Pods of a Runtime have its ServiceAccount and its label'",
+          messageExpression: "'the Pods of a Runtime must have the ServiceAccount and the label of that Runtime'",
           reason: "Forbidden",
         },
         {
           expression: `${kind} != 'networkpolicies' || ${isDeleted} || (size(variables.owners) == 1 && ${pooled("object.spec.podSelector.matchLabels")})`,
-          messageExpression: "'the controller may write NetworkPolicies for Pods of Runtimes only'",
+          messageExpression: "'the controller may only write NetworkPolicies that select the Pods of a Runtime'",
           reason: "Forbidden",
         },
         {
           expression: `${kind} != 'rolebindings' || ${isDeleted} || (has(object.subjects) && size(object.subjects) == 1 && object.subjects[0].kind == 'ServiceAccount' && object.subjects[0].name == object.metadata.name && object.subjects[0].namespace == request.namespace)`,
-          messageExpression: "'the controller may bind the ServiceAccount of a Runtime only'",
+          messageExpression: "'the controller may only bind the ServiceAccount of a Runtime'",
           reason: "Forbidden",
         },
       ],
@@ -136,14 +137,14 @@ export function controllerPolicies(controller: string): readonly AdmissionPolicy
     },
     {
       name: "controller-pods",
-      description: "The controller changes nothing of Pods but two annotations on those of Runtimes.",
+      description: "The controller can only change two annotations on Pods, and only on Runtime Pods.",
       rules: [{ apiGroups: [""], apiVersions: ["v1"], operations: ["UPDATE"], resources: ["pods"] }],
       matchConditions,
       variables: [],
       validations: [
         {
           expression: `has(oldObject.metadata.labels) && ${quoted(labels.runtime)} in oldObject.metadata.labels`,
-          messageExpression: "'the controller may mark Pods of Runtimes only'",
+          messageExpression: "'the controller may only annotate Runtime Pods'",
           reason: "Forbidden",
         },
         {
@@ -168,7 +169,7 @@ export function agentLeasePolicy(isAgent: string): AdmissionPolicy {
   return {
     name: "leases-agents",
     description:
-      "Agents write no Lease but the one by which those of their Runtime take turns, and the one of their own Pod.",
+      "An agent can only write two Leases: the Lease that the agents of its Runtime share, and the Lease of its Pod.",
     rules: [
       {
         apiGroups: ["coordination.k8s.io"],
@@ -188,7 +189,7 @@ export function agentLeasePolicy(isAgent: string): AdmissionPolicy {
           "request.userInfo.username + '-sweep' == 'system:serviceaccount:' + request.namespace + ':' + object.metadata.name" +
           " || request.userInfo.extra['authentication.kubernetes.io/pod-name'] == [object.metadata.name]",
         messageExpression:
-          "'an agent may write only the Lease of its Runtime and that of its Pod, not ' + object.metadata.name",
+          "'an agent may only write the Lease of its Runtime and the Lease of its Pod, not ' + object.metadata.name",
         reason: "Forbidden",
       },
     ],

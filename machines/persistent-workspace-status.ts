@@ -74,14 +74,14 @@ export function release(fields: WorkspaceFields, why: Why<ReleaseReason>): Works
 /** So many Runs use it. */
 export function use(fields: WorkspaceFields, { activeRuns, now }: { activeRuns: number; now: number }) {
   // The number stands in activeRuns; a text that repeats it would be one more thing to change with every Run.
-  const message = "Runs that have not ended refer to it";
+  const message = "active Runs refer to the workspace";
   const says = { type: "InUse", status: "True", reason: "ActiveRuns", message } as const;
   return { ...set(fields, says, now), activeRuns };
 }
 
 /** Nothing uses it; the recorded time of the last use never goes back. */
 export function unused(fields: WorkspaceFields, last: { lastUsedTime: string; now: number }): WorkspaceFields {
-  const message = "no Run that has not ended refers to it";
+  const message = "no active Run refers to the workspace";
   const says = { type: "InUse", status: "False", reason: "Unused", message } as const;
   const isLater = (parseTime(last.lastUsedTime) ?? 0) > (parseTime(fields.lastUsedTime) ?? 0);
   return {

@@ -75,17 +75,17 @@ export const persistentWorkspaceMachine = setup({
 }).createMachine({
   id: "persistent-workspace",
   description:
-    "A workspace is a directory on one Runtime Pod. It is bound once; when that Pod goes, its files are gone.",
+    "A workspace is a directory on one Runtime Pod. It is bound only once, and its files are lost when that Pod is deleted.",
   context: { status: {} },
   initial: "Pending",
   states: {
     Pending: {
-      description: "Not bound to a Pod yet; Runs that refer to it wait.",
+      description: "The workspace is not bound to a Pod yet. Runs that refer to it wait.",
       on: {
         WAIT: {
           guard: { type: "saysSomethingNew", params: ({ event }) => event },
           actions: write(moves.wait),
-          description: "There is nothing to bind to; the reason is written for people.",
+          description: "No Pod is available to bind to. The status reports the reason.",
           meta: { writer: "controller", reason: ["NoReadyRuntimePods", "RuntimeNotFound"] },
         },
         BIND: [
@@ -93,30 +93,33 @@ export const persistentWorkspaceMachine = setup({
             guard: { type: "hasFinalizer", params: ({ event }) => event },
             target: "Bound",
             actions: write(moves.bind),
-            description: "A Pod is chosen and recorded with its UID.",
+            description: "The controller has chosen a Pod, and records its name and UID.",
             meta: { writer: "controller", reason: "Bound" },
           },
           {
             actions: "addFinalizer",
-            description: "A Pod is chosen, but the finalizer comes first: the next pass binds.",
+            description:
+              "The controller has chosen a Pod, but must add the finalizer first. The next reconcile binds the workspace.",
             meta: { writer: "controller" },
           },
         ],
         RELEASE: {
           target: "Released",
           actions: [write(moves.release), "removeFinalizer"],
-          description: "Deleted before it was bound: there are no bytes, so nothing is waited for.",
+          description: "The workspace was deleted before it was bound, so there are no files to clean up.",
           meta: { writer: "controller", reason: "DeletionRequested" },
         },
       },
     },
     Bound: {
-      description: "Bound to one Pod, ready or not; Runs that refer to it run there.",
+      description:
+        "The workspace is bound to a Pod, which may or may not be ready. Runs that refer to the workspace run on that Pod.",
       on: {
         LOSE: {
           target: "Lost",
           actions: [write(moves.lose), "removeFinalizer"],
-          description: "The Pod is gone, or another one has its name; it is never bound again.",
+          description:
+            "The Pod was deleted, or replaced by another Pod with the same name. The workspace is never bound again.",
           meta: {
             writer: "controller",
             reason: ["BoundPodDeleted", "BoundPodReplaced", "BoundPodDeleting", "BoundPodFailed"],
@@ -127,27 +130,28 @@ export const persistentWorkspaceMachine = setup({
             guard: { type: "isTTL", params: ({ event }) => event },
             target: "Released",
             actions: [write(moves.release), "requestDeletion"],
-            description: "Unused for its TTL: no new Run may claim it, then deletion is requested.",
+            description:
+              "The workspace has been unused for its TTL. The controller closes it to new Runs and then requests its deletion.",
             meta: { writer: "controller", reason: "TTLExpired" },
           },
           {
             target: "Released",
             actions: write(moves.release),
             description:
-              "Somebody deleted it: active Runs finish, no new one may claim it, the agent removes the bytes.",
+              "The workspace was deleted. Active Runs finish, new Runs cannot use it, and the agent then removes its files.",
             meta: { writer: "controller", reason: "DeletionRequested" },
           },
         ],
         USE: {
           guard: { type: "usersChanged", params: ({ event }) => event },
           actions: write(moves.use),
-          description: "Runs that have not ended refer to it.",
+          description: "Active Runs refer to the workspace.",
           meta: { writer: "controller", reason: "ActiveRuns" },
         },
         UNUSED: {
           guard: { type: "wasUsed", params: ({ event }) => event },
           actions: write(moves.unused),
-          description: "The last of them ended: the unused interval begins at its end.",
+          description: "The last active Run has finished. The TTL counts from the time it finished.",
           meta: { writer: "controller", reason: "Unused" },
         },
         POD_READY: {
@@ -159,18 +163,19 @@ export const persistentWorkspaceMachine = setup({
         POD_NOT_READY: {
           guard: { type: "readinessChanged", params: ({ event }) => ({ ready: false, message: event.message }) },
           actions: write(moves.setReadiness, { ready: false }),
-          description: "The bound Pod is not ready; its files are still there, so the binding stays.",
+          description: "The bound Pod is not ready. The files still exist, so the workspace stays bound.",
           meta: { writer: "controller", reason: "PodNotReady" },
         },
       },
     },
     Released: {
-      description: "Being deleted: no new Run may claim it; the finalizer stays until the agent has removed the bytes.",
+      description:
+        "The workspace is being deleted, and new Runs cannot use it. The finalizer remains until the agent has removed the files.",
       on: {
         LOSE: {
           target: "Lost",
           actions: [write(moves.lose), "removeFinalizer"],
-          description: "The Pod went before its agent had removed the bytes: nothing is left to wait for.",
+          description: "The Pod was lost before its agent removed the files, so there is nothing left to clean up.",
           meta: {
             writer: "controller",
             reason: ["BoundPodDeleted", "BoundPodReplaced", "BoundPodDeleting", "BoundPodFailed"],
@@ -179,24 +184,25 @@ export const persistentWorkspaceMachine = setup({
         USE: {
           guard: { type: "usersChanged", params: ({ event }) => event },
           actions: write(moves.use),
-          description: "Runs that claimed it before are still at work.",
+          description: "Runs that were already using the workspace are still active.",
           meta: { writer: "controller", reason: "ActiveRuns" },
         },
         UNUSED: {
           guard: { type: "wasUsed", params: ({ event }) => event },
           actions: write(moves.unused),
-          description: "The last of them ended; the agent may remove the bytes.",
+          description: "The last active Run has finished, so the agent can remove the files.",
           meta: { writer: "controller", reason: "Unused" },
         },
         NOT_DELETED: {
           actions: "requestDeletion",
-          description: "Deletion was to be requested after the status was written, and was not: requested again.",
+          description:
+            "The status was written, but the deletion was never requested. The controller requests it again.",
           meta: { writer: "controller" },
         },
         FINALIZER_LEFT: {
           guard: "neverBound",
           actions: "removeFinalizer",
-          description: "It was never bound, so there are no bytes: the finalizer goes.",
+          description: "The workspace was never bound and has no files, so the finalizer is removed.",
           meta: { writer: "controller" },
         },
       },
@@ -204,28 +210,31 @@ export const persistentWorkspaceMachine = setup({
     Lost: {
       tags: ["terminal"],
       description:
-        "The Pod is gone and the files with it. It is never bound again, and goes when it was unused for its TTL.",
+        "The Pod and the workspace's files are lost. The workspace is never bound again, and is deleted once it has been unused for its TTL.",
       on: {
         USE: {
           guard: { type: "usersChanged", params: ({ event }) => event },
           actions: write(moves.use),
-          description: "Runs that wait for it, or whose end is not written yet, refer to it.",
+          description:
+            "Runs still refer to the workspace. They are waiting for it, or their outcome has not been recorded yet.",
           meta: { writer: "controller", reason: "ActiveRuns" },
         },
         UNUSED: {
           guard: { type: "wasUsed", params: ({ event }) => event },
           actions: write(moves.unused),
-          description: "The last of them ended: the unused interval begins at its end, as before the loss.",
+          description:
+            "The last active Run has finished. The TTL counts from the time it finished, as for a bound workspace.",
           meta: { writer: "controller", reason: "Unused" },
         },
         NOT_DELETED: {
           actions: "requestDeletion",
-          description: "Unused for its TTL: its deletion is requested, for which no Pod is needed.",
+          description:
+            "The workspace has been unused for its TTL. The controller requests its deletion, which does not need a Pod.",
           meta: { writer: "controller" },
         },
         FINALIZER_LEFT: {
           actions: "removeFinalizer",
-          description: "There are no bytes to remove: the finalizer goes.",
+          description: "There are no files to remove, so the finalizer is removed.",
           meta: { writer: "controller" },
         },
       },

@@ -74,7 +74,7 @@ function statusPolicy(
   ];
   return {
     name: `${plural}-status`,
-    description: `Who may make which move of the ${chart.name} statechart.`,
+    description: `Restricts which component can make each transition of the ${chart.name} statechart.`,
     rules: updatesOf(`${plural}/status`),
     matchConditions: [],
     variables: [
@@ -110,11 +110,11 @@ const kept = (field: string) =>
 const runFences: readonly Rule[] = [
   {
     rule: `variables.writer != 'agent' || (${isAssigned} && ${isAgentOf(`${oldStatus}.assignedPod`, `${oldStatus}.assignedPodUID`)})`,
-    messageExpression: `'only the agent of the Pod that a Run is assigned to may write its status, with the token of that very Pod; this one is assigned to ' + (has(${oldStatus}.assignedPod) ? 'Pod ' + ${oldStatus}.assignedPod : 'no Pod')`,
+    messageExpression: `'only the agent of the assigned Pod may write the status of a Run, using the token of that Pod; this Run is assigned to ' + (has(${oldStatus}.assignedPod) ? 'Pod ' + ${oldStatus}.assignedPod : 'no Pod')`,
   },
   {
     rule: `variables.writer != 'agent' || (${["assignedPod", "assignedPodUID", "assignmentEpoch"].map(kept).join(" && ")})`,
-    messageExpression: "'an agent may give an assignment back, but not change it'",
+    messageExpression: "'an agent may clear the assignment of a Run, but may not change it'",
   },
   {
     rule: `variables.writer == 'agent' || ${kept("endpoint")}`,
@@ -135,7 +135,8 @@ function workspacePolicy({ controller }: Identities): AdmissionPolicy {
   const [left, right] = both("metadata.finalizers").map((list) => `(has(${list}) ? ${list} : [])`);
   return {
     name: "persistentworkspaces-agents",
-    description: "Agents change nothing of a workspace but take its cleanup finalizer away, on their own Pod only.",
+    description:
+      "The only change that an agent can make to a workspace is to remove the cleanup finalizer, and only if the workspace is bound to the agent's Pod.",
     rules: updatesOf("persistentworkspaces"),
     matchConditions: [
       {
@@ -153,7 +154,7 @@ function workspacePolicy({ controller }: Identities): AdmissionPolicy {
     validations: [
       {
         expression: `has(oldObject.metadata.deletionTimestamp) && has(${oldStatus}.boundPod) && has(${oldStatus}.boundPodUID) && ${isAgentOf(`${oldStatus}.boundPod`, `${oldStatus}.boundPodUID`)}`,
-        messageExpression: `'only the agent of the Pod that a workspace is bound to may change it, and only when it is being deleted; this one is bound to ' + (has(${oldStatus}.boundPod) ? 'Pod ' + ${oldStatus}.boundPod : 'no Pod')`,
+        messageExpression: `'an agent may only change a workspace that is bound to its Pod and is being deleted; this workspace is bound to ' + (has(${oldStatus}.boundPod) ? 'Pod ' + ${oldStatus}.boundPod : 'no Pod')`,
         reason: "Forbidden",
       },
       {

@@ -77,13 +77,13 @@ export function retry(fields: RunFields, failure: Failure & { retry: Retry }): R
   const due = timestamp(now + backoffAfter(failure.retry, number));
   const attempts = [...(fields.attempts ?? []), ended].slice(-attemptHistory);
   const { maxAttempts } = withExcused(failure.retry, fields, reason);
-  const message = `attempt ${number} of ${maxAttempts} failed (${reason}: ${failure.message}); the next one starts after ${due}`;
+  const message = `attempt ${number} of ${maxAttempts} failed (${reason}: ${failure.message}); the next attempt starts after ${due}`;
   return wait({ ...rest, attempts, nextAttemptTime: due }, { reason: "BackingOff", message, now });
 }
 
 /** It takes requests at that address. */
 export function serve(fields: RunFields, at: { endpoint: RunEndpoint; now: number }): RunFields {
-  const message = "it takes requests";
+  const message = "accepting requests";
   const ready = { type: "Ready", status: "True", reason: "Serving", message } as const;
   return { ...fields, endpoint: at.endpoint, conditions: [...setCondition(fields.conditions, ready, at.now)] };
 }
@@ -101,7 +101,7 @@ export function succeed(
 ): RunFields {
   const { exitCode, outputs, artifactRefs, now } = result;
   return {
-    ...ended(silent(fields), "True", "Completed", "the program ended with exit code 0", now),
+    ...ended(silent(fields), "True", "Completed", "the program exited with code 0", now),
     exitCode,
     ...written(outputs),
     ...(artifactRefs !== undefined && artifactRefs.length > 0 && { artifactRefs }),

@@ -95,12 +95,12 @@ const base = setup({
 const chart = base.createStateConfig({
   states: {
     Pending: {
-      description: "Waits for a Pod, for the first time or again.",
+      description: "The Run is waiting to be assigned to a Pod, either for the first time or for another attempt.",
       on: {
         WAIT: {
           guard: { type: "saysSomethingNew", params: ({ event }) => event },
           actions: write(moves.wait),
-          description: "No Pod can take it; the reason is written for people.",
+          description: "No Pod can accept the Run. The status reports the reason.",
           meta: {
             writer: "scheduler",
             reason: [
@@ -123,78 +123,83 @@ const chart = base.createStateConfig({
           guard: { type: "isDue", params: ({ event }) => event },
           target: "Scheduled",
           actions: write(moves.assignTo),
-          description: "A Pod is chosen; the assignment epoch rises and every word about waiting goes.",
+          description:
+            "The scheduler has chosen a Pod. The assignment epoch is incremented, and the reason for waiting is cleared.",
           meta: { writer: "scheduler" },
         },
         CANCEL: {
           target: "Cancelled",
           actions: write(moves.cancel),
-          description: "Termination was asked for before it was placed.",
+          description: "Termination was requested before the Run was scheduled.",
           meta: { writer: "scheduler", reason: "Cancelled" },
         },
         INVALID: {
           target: "Failed",
           actions: write(moves.fail),
-          description: "What it requests can never be given.",
+          description: "The Run's resource requests can never be satisfied.",
           meta: { writer: "scheduler", reason: "InvalidResources" },
         },
         RUNTIME_DELETED: {
           guard: "wasPlaced",
           target: "Failed",
           actions: write(moves.fail, { reason: "RuntimeDeleted" }),
-          description: "Its Runtime existed and was deleted; a Run that was never placed waits for it instead.",
+          description:
+            "The Run's Runtime was deleted. A Run that has never been scheduled waits for the Runtime instead.",
           meta: { writer: "controller", reason: "RuntimeDeleted" },
         },
       },
     },
     Scheduled: {
-      description: "Assigned to a Pod that has not claimed it yet; nothing of it runs.",
+      description: "The Run is assigned to a Pod whose agent has not claimed it yet. Nothing has started.",
       on: {
         CLAIM: {
           target: "Running",
           actions: write(moves.claim),
-          description: "The agent takes it: the attempt number rises, and only then may anything start.",
+          description: "The agent claims the Run. The attempt number is incremented before anything starts.",
           meta: { writer: "agent" },
         },
         TAKE_BACK: {
           target: "Pending",
-          actions: write(moves.unassign, { reason: "TakenBack", message: "the Pod did not claim it in time" }),
-          description: "Not claimed in time: placed again without spending an attempt.",
+          actions: write(moves.unassign, { reason: "TakenBack", message: "the Pod did not claim the Run in time" }),
+          description:
+            "The agent did not claim the Run in time. The Run is rescheduled, and this does not count as an attempt.",
           meta: { writer: "scheduler", reason: "TakenBack" },
         },
         HAND_BACK: {
           target: "Pending",
           actions: write(moves.unassign, { reason: "HandedBack" }),
-          description: "The Pod has no room or takes no new work: placed again without spending an attempt.",
+          description:
+            "The Pod is full or is not accepting new work. The Run is rescheduled, and this does not count as an attempt.",
           meta: { writer: "agent", reason: "HandedBack" },
         },
         POD_LOST: {
           target: "Pending",
           actions: write(moves.unassign),
-          description: "The Pod went before the claim: placed again without spending an attempt.",
+          description:
+            "The Pod was lost before its agent claimed the Run. The Run is rescheduled, and this does not count as an attempt.",
           meta: { writer: "controller", reason: ["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"] },
         },
         CANCEL: {
           target: "Cancelled",
           actions: write(moves.cancel),
-          description: "Termination was asked for before the claim.",
+          description: "Termination was requested before the agent claimed the Run.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
       },
     },
     Running: {
-      description: "Claimed by the agent of its Pod: files are prepared, the program runs, results are stored.",
+      description: "The agent has claimed the Run. It prepares the files, runs the program and stores the results.",
       on: {
         SUCCEED: {
           target: "Succeeded",
           actions: write(moves.succeed),
-          description: "Exit code 0, outputs read, artifacts stored.",
+          description: "The program exited with code 0, and its outputs and artifacts are stored.",
           meta: { writer: "agent", reason: "Completed" },
         },
         SERVE: {
           target: "Ready",
           actions: write(moves.serve),
-          description: "A session or function is in place and takes requests.",
+          description: "The session or function is ready to accept requests.",
           meta: { writer: "agent", reason: "Serving" },
         },
         FAIL: [
@@ -202,7 +207,8 @@ const chart = base.createStateConfig({
             guard: { type: "retryAllowed", params: ({ event }) => event },
             target: "Pending",
             actions: write(moves.retry),
-            description: "The attempt failed and another one is allowed: the assignment goes, the back-off begins.",
+            description:
+              "The attempt failed, and the retry policy allows another. The assignment is cleared, and the backoff begins.",
             meta: {
               writer: "agent",
               reason: [
@@ -221,13 +227,13 @@ const chart = base.createStateConfig({
             guard: { type: "ranOutOfTime", params: ({ event }) => event },
             target: "Timeout",
             actions: write(moves.fail),
-            description: "The last attempt ran longer than spec.timeout; its processes are gone.",
+            description: "The last attempt exceeded spec.timeout, and its processes have exited.",
             meta: { writer: "agent", reason: "Timeout" },
           },
           {
             target: "Failed",
             actions: write(moves.fail),
-            description: "The last attempt failed, or failed in a way that would only repeat itself.",
+            description: "The last allowed attempt failed, or the failure is not retryable.",
             meta: {
               writer: "agent",
               reason: [
@@ -253,52 +259,54 @@ const chart = base.createStateConfig({
             guard: { type: "retryAllowed", params: ({ event }) => event },
             target: "Pending",
             actions: write(moves.retry),
-            description: "The Pod or its agent is gone and another attempt is allowed.",
+            description: "The Pod or its agent was lost, and the retry policy allows another attempt.",
             meta: { writer: "controller", reason: ["PodDeleted", "PodEvicted", "NodeLost"] },
           },
           {
             target: "Failed",
             actions: write(moves.fail),
-            description: "The Pod or its agent is gone and no attempt is left.",
+            description: "The Pod or its agent was lost, and no attempts are left.",
             meta: { writer: "controller", reason: ["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"] },
           },
         ],
         CANCEL: {
           target: "Cancelled",
           actions: write(moves.cancel),
-          description: "Termination was asked for and the processes of the attempt are gone.",
+          description: "Termination was requested, and the processes of the attempt have exited.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
       },
     },
     serving: {
-      description: "A service ends without success: there is no other attempt, because nobody can go on where it was.",
+      description:
+        "If a session or function fails after it became ready, it is not retried, because its state cannot be restored.",
       states: {
         Ready: {
           description:
-            "A session or function takes requests. It never moves to another Pod: what it holds is there only.",
+            "The session or function is accepting requests. It never moves to another Pod, because its state exists only on this Pod.",
           on: {
             SERVE: {
               guard: { type: "movedTo", params: ({ event }) => event },
               actions: write(moves.serve),
-              description: "The agent has restarted and is reached at another address.",
+              description: "The agent has restarted and has a new address.",
               meta: { writer: "agent", reason: "Serving" },
             },
             FINALIZE: {
               target: "Finalizing",
               actions: write(moves.finalize),
-              description: "Draining was asked for.",
+              description: "A drain was requested.",
               meta: { writer: "agent", reason: "Finalizing" },
             },
           },
         },
         Finalizing: {
-          description: "What was accepted is finished, nothing new is taken; then results are stored.",
+          description:
+            "The Run is finishing the requests that it has accepted, and rejects new requests. Its results are then stored.",
           on: {
             SUCCEED: {
               target: "Succeeded",
               actions: write(moves.succeed),
-              description: "Nothing is left to do, and its results are stored.",
+              description: "All requests have finished, and the results are stored.",
               meta: { writer: "agent", reason: "Completed" },
             },
           },
@@ -310,13 +318,14 @@ const chart = base.createStateConfig({
             guard: { type: "ranOutOfTime", params: ({ event }) => event },
             target: "Timeout",
             actions: write(moves.fail),
-            description: "spec.timeout, the lease or the idle timeout is over; its processes are gone.",
+            description:
+              "spec.timeout, the lease or the idle timeout has expired, and the Run's processes have exited.",
             meta: { writer: "agent", reason: "Timeout" },
           },
           {
             target: "Failed",
             actions: write(moves.fail),
-            description: "It cannot go on, or its results cannot be stored.",
+            description: "The session or function cannot continue, or its results cannot be stored.",
             meta: {
               writer: "agent",
               reason: [
@@ -332,28 +341,28 @@ const chart = base.createStateConfig({
         POD_LOST: {
           target: "Failed",
           actions: write(moves.fail),
-          description: "The Pod is gone, and with it everything that the service held.",
+          description: "The Pod was lost, along with the state of the session or function.",
           meta: { writer: "controller", reason: ["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"] },
         },
         CANCEL: {
           target: "Cancelled",
           actions: write(moves.cancel),
-          description: "Its end was asked for, and its processes are gone.",
+          description: "Termination was requested, and the Run's processes have exited.",
           meta: { writer: "agent", reason: "Cancelled" },
         },
       },
     },
-    Succeeded: { tags: ["terminal"], description: "The program ended with exit code 0 and its results are stored." },
-    Failed: { tags: ["terminal"], description: "The last attempt failed, or it could never run." },
-    Timeout: { tags: ["terminal"], description: "The last attempt ran longer than spec.timeout." },
-    Cancelled: { tags: ["terminal"], description: "It was ended because somebody asked for it." },
+    Succeeded: { tags: ["terminal"], description: "The program exited with code 0, and its results are stored." },
+    Failed: { tags: ["terminal"], description: "The last attempt failed, or the Run could never start." },
+    Timeout: { tags: ["terminal"], description: "The last attempt exceeded spec.timeout." },
+    Cancelled: { tags: ["terminal"], description: "The Run was terminated on request." },
   },
 });
 
 /** The life of a Run: placed by the scheduler, executed by the agent of its Pod, recovered by the controller. */
 export const runMachine = base.createMachine({
   id: "run",
-  description: "A Run is placed on a Runtime Pod, executed there, and repeated as its retry policy allows.",
+  description: "A Run is scheduled to a Runtime Pod, executed there, and retried according to its retry policy.",
   context: { status: {} },
   initial: "Pending",
   states: flatten(chart),

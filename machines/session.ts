@@ -50,50 +50,51 @@ const base = setup({
  */
 export const sessionMachine = base.createMachine({
   id: "session",
-  description: "A session or function inside the agent of its Pod: announced, open for requests, drained or expired.",
+  description:
+    "A session or function, as tracked by the agent in its Pod. It becomes ready, serves requests, and then drains or expires.",
   context: {},
   initial: "Opening",
   states: {
     Opening: {
-      description: "Everything is in place; the Run is being marked Ready.",
+      description: "Setup is complete, and the agent is marking the Run as Ready.",
       on: {
         ANNOUNCED: {
           target: "Open",
-          description: "The Run is Ready, with the address at which requests are taken.",
+          description: "The Run is Ready, and its status contains the endpoint for requests.",
           meta: { writer: "agent" },
         },
       },
     },
     Open: {
-      description: "Requests are taken.",
+      description: "The session or function is accepting requests.",
       on: {
         DRAIN: {
           target: "Draining",
           actions: [remember(why), "finalize"],
-          description: "A drain was asked for: nothing new is taken.",
+          description: "A drain was requested. New requests are rejected.",
           meta: { writer: "agent", reason: "Finalizing" },
         },
         EXPIRE: {
           target: "Expired",
           actions: [remember(why), "expire"],
-          description: "Nobody uses it any more.",
+          description: "The session or function is no longer in use.",
           meta: { writer: "agent", reason: "Timeout" },
         },
       },
     },
     Draining: {
-      description: "What was accepted is finished.",
+      description: "The requests that were already accepted are finishing.",
       on: {
         FINISHED: {
           target: "Drained",
           actions: "complete",
-          description: "Nothing is left to do.",
+          description: "All requests have finished.",
           meta: { writer: "agent" },
         },
       },
     },
-    Drained: { tags: ["terminal"], description: "All requests were answered; results are stored next." },
-    Expired: { tags: ["terminal"], description: "Nobody used it for too long." },
+    Drained: { tags: ["terminal"], description: "All requests have finished. The results are stored next." },
+    Expired: { tags: ["terminal"], description: "The session or function was unused for too long." },
   },
 });
 

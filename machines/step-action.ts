@@ -70,9 +70,9 @@ function endRunOut(fields: moves.StepFields, when: moves.RunEnd & { continued?: 
 
 /** Has ended as the workflow wanted. */
 function cancel(fields: moves.StepFields, when: moves.RunEnd): moves.StepFields {
-  const why = { reason: "StepFailed", message: "the step that it belongs to was ended", now: when.now } as const;
+  const why = { reason: "StepFailed", message: "the step that uses the Action was stopped", now: when.now } as const;
   return {
-    ...moves.cancel(fields, { ...when, message: "it was ended with its job" }),
+    ...moves.cancel(fields, { ...when, message: "the step was cancelled because its job was stopping" }),
     steps: skipWaiting(stepsOf(fields), why),
   };
 }
@@ -94,29 +94,29 @@ export const stepActionMachine = setup({
   },
 }).createMachine({
   id: "step-action",
-  description: "A step that uses an Action is a chain of steps; its phase follows from theirs.",
+  description: "A step that uses an Action runs the Action's steps in order. Its phase is derived from their phases.",
   context: { status: { name: "" } },
   initial: "Waiting",
   states: {
     Waiting: {
-      description: "The steps before it, or its job, are not that far.",
+      description: "The step is waiting for its job to start, or for earlier steps to finish.",
       on: {
         START: {
           target: "Running",
           actions: write(start),
-          description: "Its turn: the steps of the Action are listed.",
+          description: "The step starts. The Action's steps are added to the status.",
           meta: { writer: "controller" },
         },
         ...neverBegins(moves),
       },
     },
     Running: {
-      description: "The steps of the Action run one after the other.",
+      description: "The Action's steps are running in order.",
       on: {
         STEPS: {
           guard: { type: "stepsChanged", params: ({ event }) => event },
           actions: write(setSteps),
-          description: "A step of the Action moved.",
+          description: "The status of one of the Action's steps changed.",
           meta: { writer: "controller" },
         },
         ...followsSteps(moves),
@@ -125,30 +125,31 @@ export const stepActionMachine = setup({
             guard: "aStepIsActive",
             target: "Stopping",
             actions: write(runOut),
-            description: "It took longer than its timeout: the step at work is asked to end.",
+            description: "The step exceeded its timeout. The Action's running step is asked to stop.",
             meta: { writer: "controller", reason: "Timeout" },
           },
           {
             target: "Failed",
             actions: write(end, { reason: "Timeout" }),
-            description: "It took longer than its timeout, and no step of the Action is at work.",
+            description: "The step exceeded its timeout, and none of the Action's steps is running.",
             meta: { writer: "controller", reason: "Timeout" },
           },
         ],
         CANCEL: {
           target: "Stopping",
-          description: "The workflow must end: the step at work is asked to.",
+          description: "The workflow is stopping. The Action's running step is asked to stop.",
           meta: { writer: "controller" },
         },
       },
     },
     Stopping: {
-      description: "It must end: the step of the Action at work was asked to, and steps that clean up may still run.",
+      description:
+        "The step is stopping. The Action's running step has been asked to stop, and cleanup steps can still run.",
       on: {
         STEPS: {
           guard: { type: "stepsChanged", params: ({ event }) => event },
           actions: write(setSteps),
-          description: "A step of the Action moved.",
+          description: "The status of one of the Action's steps changed.",
           meta: { writer: "controller" },
         },
         STEPS_ENDED: [
@@ -156,26 +157,26 @@ export const stepActionMachine = setup({
             guard: "ranOut",
             target: "Failed",
             actions: write(endRunOut),
-            description: "No step is at work any more, and the time was over.",
+            description: "The step timed out, and none of the Action's steps is still running.",
             meta: { writer: "controller", reason: "Timeout" },
           },
           {
             guard: "noStepIsActive",
             target: "Cancelled",
             actions: write(cancel),
-            description: "No step is at work or is to clean up any more, as the workflow wanted.",
+            description: "The step has stopped at the workflow's request, and no running or cleanup steps remain.",
             meta: { writer: "controller", reason: "Cancelled" },
           },
         ],
       },
     },
-    Succeeded: { tags: ["terminal"], description: "Every step of the Action ended well." },
+    Succeeded: { tags: ["terminal"], description: "Every step of the Action succeeded." },
     Failed: {
       tags: ["terminal"],
-      description: "A step of the Action ended badly, or the Action could not be started.",
+      description: "A step of the Action failed, or the Action could not start.",
     },
-    Cancelled: { tags: ["terminal"], description: "It was ended because the workflow had to end." },
-    Skipped: { tags: ["terminal"], description: "It never ran." },
+    Cancelled: { tags: ["terminal"], description: "The step was cancelled because the workflow was stopping." },
+    Skipped: { tags: ["terminal"], description: "The step did not run." },
   },
 });
 

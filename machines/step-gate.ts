@@ -35,7 +35,7 @@ export interface StepGateContext {
 
 /** Waits from now on, and says for what. */
 function wait(fields: moves.StepFields, event: { deadline?: string; message?: string; now: number }): moves.StepFields {
-  const { deadline, message = "it waits for a Resume", now } = event;
+  const { deadline, message = "waiting to be resumed", now } = event;
   return {
     ...fields,
     attempt: 1,
@@ -56,49 +56,49 @@ export const stepGateMachine = setup({
   },
 }).createMachine({
   id: "step-gate",
-  description: "A gate is a step that waits until somebody resumes it, or its time is over.",
+  description: "A gate is a step that waits until it is resumed or its deadline passes.",
   context: { status: { name: "" } },
   initial: "Waiting",
   states: {
     Waiting: {
-      description: "The steps before it, or its job, are not that far.",
+      description: "The gate is waiting for its job to start, or for earlier steps to finish.",
       on: {
         START: {
           target: "Suspended",
           actions: write(wait),
-          description: "Its turn: from now on it can be resumed or stopped.",
+          description: "The job has reached the gate, which can now be resumed or stopped.",
           meta: { writer: "controller", reason: "WaitsForResume" },
         },
         ...neverBegins(moves),
       },
     },
     Suspended: {
-      description: "It waits for a Resume, or for its deadline.",
+      description: "The gate is waiting for a Resume action, or for its deadline.",
       on: {
         RESUME: {
           target: "Succeeded",
           actions: write(moves.succeed),
-          description: "Somebody lets pass, or its time is over; its outputs are recorded.",
+          description: "The gate was resumed, or its deadline passed. Its outputs are recorded.",
           meta: { writer: "controller" },
         },
         FAIL: {
           target: "Failed",
           actions: write(moves.fail),
-          description: "Somebody stops it, or its time is over and an output has no value.",
+          description: "The gate was stopped, or its deadline passed while an output had no value.",
           meta: { writer: "controller", reason: gateFailureReasons },
         },
         CANCEL: {
           target: "Cancelled",
-          actions: write(moves.cancel, { message: "its job had to end" }),
-          description: "Its job must end; nothing of it is at work.",
+          actions: write(moves.cancel, { message: "the gate was cancelled because its job was stopping" }),
+          description: "The job is stopping. The gate has no processes to stop, so it is cancelled immediately.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
       },
     },
-    Succeeded: { tags: ["terminal"], description: "It was resumed." },
-    Failed: { tags: ["terminal"], description: "It was stopped, or could not wait." },
-    Cancelled: { tags: ["terminal"], description: "Its job had to end." },
-    Skipped: { tags: ["terminal"], description: "It never waited." },
+    Succeeded: { tags: ["terminal"], description: "The gate was resumed." },
+    Failed: { tags: ["terminal"], description: "The gate was stopped, or could not start waiting." },
+    Cancelled: { tags: ["terminal"], description: "The gate was cancelled because its job was stopping." },
+    Skipped: { tags: ["terminal"], description: "The gate was skipped and never waited." },
   },
 });
 

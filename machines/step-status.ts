@@ -129,7 +129,7 @@ export function cancel(fields: StepFields, end: RunEnd & { message: string }): S
 
 /** It had to end, and there is no Run that could. */
 export function cancelMissing(fields: StepFields, { now }: { now: number }): StepFields {
-  return cancel(fields, { message: `Run ${fields.runName} does not exist (any more)`, now });
+  return cancel(fields, { message: `Run ${fields.runName} does not exist or was deleted`, now });
 }
 
 export function skip(fields: StepFields, why: { reason: SkipReason; message: string; now: number }): StepFields {

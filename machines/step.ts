@@ -77,29 +77,29 @@ export const stepMachine = setup({
   },
 }).createMachine({
   id: "step",
-  description: "A step of a job is one child Run: created once, followed to its end.",
+  description: "A step creates one child Run and tracks it until it finishes.",
   context: { status: { name: "" } },
   initial: "Waiting",
   states: {
     Waiting: {
-      description: "The steps before it, or its job, are not that far.",
+      description: "The step is waiting for its job to start, or for earlier steps to finish.",
       on: {
         START: {
           target: "Running",
           actions: [write(moves.start), "createRun"],
-          description: "Its turn: the name of the child Run is recorded, then the Run is created.",
+          description: "The step starts. The controller records the name of the child Run and then creates it.",
           meta: { writer: "controller" },
         },
         ...neverBegins(moves),
       },
     },
     Running: {
-      description: "Its child Run was ordered; startTime appears once the Run was seen to exist.",
+      description: "The child Run has been requested. startTime is set once the controller observes it.",
       on: {
         CHILD_SEEN: {
           guard: { type: "tellsSomethingNew", params: ({ event }) => event },
           actions: write(moves.see),
-          description: "The Run exists; what it waits for, if anything, is shown.",
+          description: "The Run exists. If the Run is waiting, the step reports why.",
           meta: { writer: "controller" },
         },
         ...followsChild({
@@ -113,69 +113,71 @@ export const stepMachine = setup({
         CHILD_CANCELLED: {
           target: "Failed",
           actions: write(moves.fail, { reason: "Cancelled" }),
-          description: "Somebody cancelled the Run itself; the workflow had not asked for that.",
+          description: "The Run was cancelled directly, not by the workflow.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
         REPLACE: [
           {
             guard: "hasNamesLeft",
             actions: ["deleteRun", write(moves.rename), "createRun"],
-            description: "Its workspace was lost before anything had run in it: a new Run in the new workspace.",
+            description:
+              "The workspace was lost before anything ran in it. The step gets a new Run in the new workspace.",
             meta: { writer: "controller" },
           },
           {
             target: "Failed",
             actions: write(moves.fail, { reason: "WorkspaceLost" }),
-            description: "Its workspace was lost again and again before anything could run in it.",
+            description: "The workspace was lost repeatedly before anything could run in it.",
             meta: { writer: "controller", reason: "WorkspaceLost" },
           },
         ],
         CANCEL: {
           target: "Stopping",
           actions: "cancelRun",
-          description: "The workflow must end: the Run is asked to.",
+          description: "The workflow is stopping. The Run is asked to terminate.",
           meta: { writer: "controller" },
         },
       },
     },
     Stopping: {
-      description: "Its child Run was asked to end and has not ended yet.",
+      description: "The child Run has been asked to terminate and has not finished yet.",
       on: {
         CHILD_SUCCEEDED: {
           target: "Succeeded",
           actions: write(moves.succeed),
-          description: "The Run succeeded before it could be ended.",
+          description: "The Run succeeded before it could be terminated.",
           meta: { writer: "controller" },
         },
         CHILD_FAILED: {
           target: "Failed",
           actions: write(moves.fail),
-          description: "The Run failed before it could be ended.",
+          description: "The Run failed before it could be terminated.",
           meta: { writer: "controller", reason: moves.runFailedReasons },
         },
         CHILD_CANCELLED: {
           target: "Cancelled",
           actions: write(moves.cancel),
-          description: "The Run has ended as asked.",
+          description: "The Run has terminated as requested.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
         CHILD_MISSING: {
           target: "Cancelled",
           actions: write(moves.cancelMissing),
-          description: "There is no Run to end.",
+          description: "There is no Run to terminate.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
         CANCEL: {
           actions: "cancelRun",
-          description: "The Run has not been asked yet (a crash came between): asked again.",
+          description:
+            "The controller crashed before it asked the Run to terminate. The controller repeats the request.",
           meta: { writer: "controller" },
         },
       },
     },
-    Succeeded: { tags: ["terminal"], description: "Its Run succeeded." },
-    Failed: { tags: ["terminal"], description: "Its Run failed, was deleted, or could not be created." },
-    Cancelled: { tags: ["terminal"], description: "Its Run was ended because the workflow had to end." },
-    Skipped: { tags: ["terminal"], description: "It never ran." },
+    Succeeded: { tags: ["terminal"], description: "The step's Run succeeded." },
+    Failed: { tags: ["terminal"], description: "The step's Run failed, was deleted, or could not be created." },
+    Cancelled: { tags: ["terminal"], description: "The step's Run was cancelled because the workflow was stopping." },
+    Skipped: { tags: ["terminal"], description: "The step did not run." },
   },
 });
 

@@ -68,29 +68,33 @@ export const workflowActionMachine = setup({
   },
 }).createMachine({
   id: "workflow-action",
-  description: "A WorkflowAction is a request to the workflow controller, which answers it once.",
+  description: "A WorkflowAction is a request to the workflow controller, which processes it once.",
   context: { status: {} },
   initial: "Pending",
   states: {
     Pending: {
-      description: "The workflow controller has not come to it. Nothing waits in this phase: it lasts one pass.",
+      description:
+        "The workflow controller has not processed the WorkflowAction yet. This phase lasts for only one reconcile.",
       on: {
         APPLY: {
           target: "Succeeded",
           actions: write(ended, { status: "True", reason: "ActionApplied" }),
-          description: "The WorkflowRun is as it was asked for, and that is stored.",
+          description: "The WorkflowRun is in the requested state, and its status is stored.",
           meta: { writer: "controller", reason: "ActionApplied" },
         },
         REFUSE: {
           target: "Failed",
           actions: write(ended, { status: "False" }),
-          description: "It cannot be done; the WorkflowRun is as it was.",
+          description: "The request cannot be applied. The WorkflowRun is unchanged.",
           meta: { writer: "controller", reason: actionFailureReasons },
         },
       },
     },
-    Succeeded: { tags: ["terminal"], description: "The WorkflowRun is as it was asked for." },
-    Failed: { tags: ["terminal"], description: "It was refused; the reason says why, the message what would work." },
+    Succeeded: { tags: ["terminal"], description: "The WorkflowRun is in the requested state." },
+    Failed: {
+      tags: ["terminal"],
+      description: "The request was rejected. The reason explains why, and the message suggests what to do instead.",
+    },
   },
 });
 

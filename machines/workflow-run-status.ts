@@ -74,7 +74,7 @@ export function setJobs(
 }
 
 export function succeed(fields: WorkflowRunFields, end: End): WorkflowRunFields {
-  return ended(fields, "True", { reason: "RunCompleted", message: "all jobs ended well", ...end });
+  return ended(fields, "True", { reason: "RunCompleted", message: "all jobs completed successfully", ...end });
 }
 
 /** An end without success; jobs that have not started never will. */
@@ -131,13 +131,13 @@ export function shutDownNow(
 
 /** Nothing new is started from now on. */
 export function suspend(fields: WorkflowRunFields, { now }: { now: number }): WorkflowRunFields {
-  const message = "what runs goes on, nothing new is started";
+  const message = "running steps continue, but nothing new starts";
   return set({ ...fields, suspended: true }, { type: "Suspended", status: "True", reason: "Suspended", message }, now);
 }
 
 export function resume(fields: WorkflowRunFields, { now }: { now: number }): WorkflowRunFields {
   const { suspended: _, ...rest } = fields;
-  return set(rest, { type: "Suspended", status: "False", reason: "Resumed", message: "it goes on" }, now);
+  return set(rest, { type: "Suspended", status: "False", reason: "Resumed", message: "the run was resumed" }, now);
 }
 
 /** Notes that `spec.suspend` was looked at, and does what it says now. */

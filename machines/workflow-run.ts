@@ -58,11 +58,13 @@ const charts = setup({
 const chart = charts.createStateConfig({
   states: {
     Pending: {
-      description: "Its graph is not known yet: templates are fetched, checked and frozen.",
+      description:
+        "The job graph is not known yet. The controller is fetching, validating and snapshotting the templates.",
       on: {
         FREEZE: {
           actions: { type: "createSnapshot", params: ({ event }) => event },
-          description: "Templates are referenced: a copy is frozen first, the next pass starts from it.",
+          description:
+            "The run refers to templates. The controller stores a snapshot of them, and the next reconcile starts from that snapshot.",
           meta: { writer: "controller" },
         },
         START: [
@@ -70,131 +72,133 @@ const chart = charts.createStateConfig({
             guard: "isSuspended",
             target: "Suspended",
             actions: write(moves.start),
-            description: "The graph is known: its jobs are listed, the time begins to count, and nothing starts.",
+            description:
+              "The job graph is known. The jobs are added to the status and the timeout starts counting, but no job starts.",
             meta: { writer: "controller" },
           },
           {
             target: "Running",
             actions: write(moves.start),
-            description: "The graph is known: its jobs are listed, the time begins to count.",
+            description: "The job graph is known. The jobs are added to the status, and the timeout starts counting.",
             meta: { writer: "controller" },
           },
         ],
         STOP: {
           target: "Failed",
           actions: write(moves.shutDownNow, { shutdown: "Stop" }),
-          description: "It is stopped before it began.",
+          description: "The run was stopped before it started.",
           meta: { writer: "controller", reason: "Stopped" },
         },
         TERMINATE: {
           target: "Failed",
           actions: write(moves.shutDownNow, { shutdown: "Terminate" }),
-          description: "It is terminated before it began.",
+          description: "The run was terminated before it started.",
           meta: { writer: "controller", reason: "Terminated" },
         },
         SUSPEND: {
           guard: "isNotSuspended",
           actions: write(moves.suspend),
-          description: "It will begin suspended.",
+          description: "The run will start suspended.",
           meta: { writer: "controller", reason: "Suspended" },
         },
         RESUME: {
           guard: "isSuspended",
           actions: write(moves.resume),
-          description: "It will not begin suspended.",
+          description: "The run will no longer start suspended.",
           meta: { writer: "controller", reason: "Resumed" },
         },
         SPEC_SUSPEND: {
           guard: "specDidNotSuspend",
           actions: write(moves.followSpec, { wanted: true }),
-          description: "It is to start suspended, as spec.suspend says.",
+          description: "The run will start suspended because spec.suspend is set.",
           meta: { writer: "controller", reason: "Suspended" },
         },
         SPEC_RESUME: {
           guard: "specSuspended",
           actions: write(moves.followSpec, { wanted: false }),
-          description: "spec.suspend was taken away before it began.",
+          description: "spec.suspend was cleared before the run started.",
           meta: { writer: "controller", reason: "Resumed" },
         },
         INVALID: {
           target: "Failed",
           actions: write(moves.fail),
-          description: "It cannot be run as it is written, or what it refers to does not exist.",
+          description: "The workflow is invalid, or refers to something that does not exist.",
           meta: { writer: "controller", reason: moves.invalidReasons },
         },
       },
     },
     begun: {
-      description: "It has jobs that move; those that clean up, too.",
+      description: "The run has active jobs, which may include cleanup jobs.",
       states: {
         open: {
-          description: "As long as nobody has asked it to end, suspended or not.",
+          description: "The run has not been asked to stop. It may be suspended.",
           states: {
             Running: {
-              description: "Jobs are at work or wait for their turn.",
+              description: "Jobs are running or waiting to start.",
               on: {
                 JOBS_SUCCEEDED: {
                   guard: "everyJobSucceeded",
                   target: "Succeeded",
                   actions: write(moves.succeed),
-                  description: "Every job ended well; the outputs of the run are recorded.",
+                  description: "Every job succeeded. The run's outputs are recorded.",
                   meta: { writer: "controller", reason: "RunCompleted" },
                 },
                 OUTPUTS_FAILED: {
                   guard: "everyJobSucceeded",
                   target: "Failed",
                   actions: write(moves.fail),
-                  description: "Every job ended well, but an output of the run has no value or does not fit.",
+                  description: "Every job succeeded, but an output of the run has no value or is too large.",
                   meta: { writer: "controller", reason: outputsFailedReasons },
                 },
                 JOB_FAILED: {
                   guard: "aJobFailed",
                   target: "Failed",
                   actions: write(moves.failByJob),
-                  description: "Every job ended, not all of them well.",
+                  description: "Every job has finished, and at least one did not succeed.",
                   meta: { writer: "controller", reason: ["JobFailed", "WorkspaceLost", ...cannotStartReasons] },
                 },
                 SUSPEND: {
                   target: "Suspended",
                   actions: write(moves.suspend),
-                  description: "Nothing new is started; what runs goes on.",
+                  description: "The run is suspended. Running steps continue, but nothing new starts.",
                   meta: { writer: "controller", reason: "Suspended" },
                 },
                 SPEC_SUSPEND: {
                   guard: "specDidNotSuspend",
                   target: "Suspended",
                   actions: write(moves.followSpec, { wanted: true }),
-                  description: "Nothing new is started, as spec.suspend says.",
+                  description: "The run is suspended because spec.suspend was set.",
                   meta: { writer: "controller", reason: "Suspended" },
                 },
                 SPEC_RESUME: {
                   guard: "specSuspended",
                   actions: write(moves.followSpec, { wanted: false }),
-                  description: "spec.suspend was taken away; it was resumed before.",
+                  description: "spec.suspend was cleared after the run had already been resumed.",
                   meta: { writer: "controller" },
                 },
               },
             },
             Suspended: {
-              description: "Jobs at work go on and nothing new is started; it ends when it was resumed, or is stopped.",
+              description:
+                "Running steps continue, but nothing new starts. The run cannot finish until it is resumed or stopped.",
               on: {
                 RESUME: {
                   target: "Running",
                   actions: write(moves.resume),
-                  description: "It goes on.",
+                  description: "The run resumes.",
                   meta: { writer: "controller", reason: "Resumed" },
                 },
                 SPEC_SUSPEND: {
                   guard: "specDidNotSuspend",
                   actions: write(moves.followSpec, { wanted: true }),
-                  description: "spec.suspend says so, too.",
+                  description: "spec.suspend was set while the run was already suspended.",
                   meta: { writer: "controller" },
                 },
                 SPEC_RESUME: {
                   guard: "specSuspended",
                   target: "Running",
                   actions: write(moves.followSpec, { wanted: false }),
-                  description: "It goes on, as spec.suspend says.",
+                  description: "The run resumes because spec.suspend was cleared.",
                   meta: { writer: "controller", reason: "Resumed" },
                 },
               },
@@ -206,13 +210,14 @@ const chart = charts.createStateConfig({
                 guard: "aJobIsActive",
                 target: "Stopping",
                 actions: write(moves.stop, { reason: "TimedOut" }),
-                description: "It took longer than spec.timeout: jobs at work are asked to end, the others are skipped.",
+                description:
+                  "The run exceeded spec.timeout. Running jobs are asked to stop, and the other jobs are skipped.",
                 meta: { writer: "controller", reason: "TimedOut" },
               },
               {
                 target: "Failed",
                 actions: write(moves.fail, { reason: "TimedOut" }),
-                description: "It took longer than spec.timeout, and no job is at work.",
+                description: "The run exceeded spec.timeout, and no job is running.",
                 meta: { writer: "controller", reason: "TimedOut" },
               },
             ],
@@ -220,7 +225,7 @@ const chart = charts.createStateConfig({
               target: "Stopping",
               actions: write(moves.shutDown, { shutdown: "Stop" }),
               description:
-                "It is stopped: jobs at work are asked to end, jobs that clean up may run, the others are skipped.",
+                "The run is stopped. Running jobs are asked to stop, cleanup jobs can still run, and the other jobs are skipped.",
               meta: { writer: "controller", reason: "Stopped" },
             },
             TERMINATE: [
@@ -228,69 +233,68 @@ const chart = charts.createStateConfig({
                 guard: "aJobIsActive",
                 target: "Stopping",
                 actions: write(moves.shutDown, { shutdown: "Terminate" }),
-                description: "It is terminated: jobs at work are asked to end, the others are skipped.",
+                description: "The run is terminated. Running jobs are asked to stop, and the other jobs are skipped.",
                 meta: { writer: "controller", reason: "Terminated" },
               },
               {
                 target: "Failed",
                 actions: write(moves.shutDownNow, { shutdown: "Terminate" }),
-                description: "It is terminated, and no job is at work.",
+                description: "The run is terminated, and no job is running.",
                 meta: { writer: "controller", reason: "Terminated" },
               },
             ],
           },
         },
         Stopping: {
-          description: "Jobs at work were asked to end and have not all ended yet.",
+          description: "The running jobs have been asked to stop, and some have not finished yet.",
           on: {
             SUSPEND: {
               guard: "isNotSuspended",
               actions: write(moves.suspend),
-              description: "It ends all the same; that it is suspended is noted.",
+              description: "The suspension is recorded, but the run continues to stop.",
               meta: { writer: "controller", reason: "Suspended" },
             },
             RESUME: {
               guard: "isSuspended",
               actions: write(moves.resume),
-              description: "The mark is taken away; it ends all the same.",
+              description: "The suspension is cleared, and the run continues to stop.",
               meta: { writer: "controller", reason: "Resumed" },
             },
             SPEC_SUSPEND: {
               guard: "specDidNotSuspend",
               actions: write(moves.followSpec, { wanted: true }),
-              description: "It ends all the same; spec.suspend is noted.",
+              description: "The change to spec.suspend is recorded, but the run continues to stop.",
               meta: { writer: "controller", reason: "Suspended" },
             },
             SPEC_RESUME: {
               guard: "specSuspended",
               actions: write(moves.followSpec, { wanted: false }),
-              description: "It ends all the same; spec.suspend is noted.",
+              description: "The change to spec.suspend is recorded, but the run continues to stop.",
               meta: { writer: "controller", reason: "Resumed" },
             },
             TIME_OUT: {
               guard: "cleansUp",
               actions: write(moves.stop, { reason: "TimedOut" }),
-              description:
-                "It was stopped, and jobs that clean up took longer than spec.timeout: they are asked to end.",
+              description: "The run was stopped, and its cleanup jobs exceeded spec.timeout. They are asked to stop.",
               meta: { writer: "controller", reason: "TimedOut" },
             },
             STOP: {
               guard: "notAskedToEnd",
               actions: write(moves.shutDown, { shutdown: "Stop" }),
-              description: "It is ending already, for lack of time: that it is to stop is noted.",
+              description: "The run is already stopping because it timed out. The Stop request is recorded.",
               meta: { writer: "controller" },
             },
             TERMINATE: {
               guard: "notTerminated",
               actions: write(moves.shutDown, { shutdown: "Terminate" }),
-              description: "It is ending already, and now at once.",
+              description: "The run is already stopping, and is now terminated immediately.",
               meta: { writer: "controller", reason: "Terminated" },
             },
             JOBS_ENDED: {
               guard: "everyJobEnded",
               target: "Failed",
               actions: write(moves.stopped),
-              description: "No job is at work or is to clean up any more.",
+              description: "No running or cleanup jobs remain.",
               meta: { writer: "controller", reason: cancelReasons },
             },
           },
@@ -300,43 +304,43 @@ const chart = charts.createStateConfig({
         JOBS: {
           guard: { type: "jobsChanged", params: ({ event }) => event },
           actions: write(moves.setJobs),
-          description: "A job moved.",
+          description: "The status of a job changed.",
           meta: { writer: "controller" },
         },
         WORKSPACE_WAITS: {
           guard: { type: "waitIsNews", params: ({ event }) => event },
           actions: write(moves.waitForWorkspace),
-          description: "A running job waits for a place for its files.",
+          description: "A running job is waiting for its workspace.",
           meta: { writer: "controller", reason: "WorkspaceCapacity" },
         },
         WORKSPACE_READY: {
           guard: "waited",
           actions: write(moves.endWaiting),
-          description: "No running job waits for that any more.",
+          description: "No running job is waiting for its workspace any longer.",
           meta: { writer: "controller", reason: "WorkspaceAvailable" },
         },
       },
     },
     Succeeded: {
       tags: ["terminal"],
-      description: "Every job ended well.",
+      description: "Every job succeeded.",
       on: {
         RETRY: {
           target: "Running",
           actions: write(moves.retry),
-          description: "Jobs that succeeded run again: the next attempt begins.",
+          description: "The next attempt begins, and reruns jobs that had succeeded.",
           meta: { writer: "controller", reopens: true },
         },
       },
     },
     Failed: {
       tags: ["terminal"],
-      description: "A job did not end well, or the run was ended, or it never could run.",
+      description: "A job did not succeed, the run was stopped, or the run could never start.",
       on: {
         RETRY: {
           target: "Running",
           actions: write(moves.retry),
-          description: "Jobs that have something left to do run again: the next attempt begins.",
+          description: "The next attempt begins, and reruns the jobs that did not complete.",
           meta: { writer: "controller", reopens: true },
         },
       },
@@ -346,13 +350,13 @@ const chart = charts.createStateConfig({
   on: {
     RECORD_ACTIONS: {
       actions: write(moves.record),
-      description: "What was made of WorkflowActions is stored, before they are told.",
+      description: "The results of WorkflowActions are recorded here before their status is updated.",
       meta: { writer: "controller" },
     },
     FORGET_ACTIONS: {
       guard: { type: "knowsAny", params: ({ event }) => event },
       actions: write(moves.forgetActions),
-      description: "Actions that were told, or are gone, need no record any more.",
+      description: "The records of WorkflowActions that have been updated or deleted are removed.",
       meta: { writer: "controller" },
     },
   },
@@ -361,7 +365,7 @@ const chart = charts.createStateConfig({
 /** The life of a WorkflowRun: its phase follows from its jobs. */
 export const workflowRunMachine = charts.createMachine({
   id: "workflow-run",
-  description: "A WorkflowRun is a graph of jobs; it has ended when all of them have.",
+  description: "A WorkflowRun executes a graph of jobs. It finishes when all of its jobs have finished.",
   context: { status: {} },
   initial: "Pending",
   states: flatten(chart),

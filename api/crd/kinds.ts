@@ -55,7 +55,7 @@ const age: Column = {
   name: "Age",
   type: "date",
   jsonPath: ".metadata.creationTimestamp",
-  description: "Time since its creation.",
+  description: "Time since the object was created.",
 };
 const text = (name: string, jsonPath: string, description: string): Column => ({
   name,
@@ -71,10 +71,10 @@ const count = (name: string, jsonPath: string, description: string): Column => (
 });
 const wide = (column: Column): Column => ({ ...column, priority: 1 });
 const condition = (type: string) => `.status.conditions[?(@.type=="${type}")].status`;
-const phase = text("Phase", ".status.phase", "Where it is in its life.");
+const phase = text("Phase", ".status.phase", "Current phase.");
 /** Only while it is false: afterwards the condition has another reason, or is gone. */
 const lacking = '.status.conditions[?(@.reason=="WorkspaceCapacity")]';
-const reason = text("Reason", ".status.reason", "Why, in one word.");
+const reason = text("Reason", ".status.reason", "Machine-readable reason for the current state.");
 
 const run: KindEntry = {
   resource: runs,
@@ -83,21 +83,21 @@ const run: KindEntry = {
   spec: RunSpec,
   status: RunStatus,
   columns: [
-    text("Runtime", ".spec.runtime", "The Runtime that executes it."),
+    text("Runtime", ".spec.runtime", "Runtime that executes the Run."),
     phase,
     reason,
-    text("Pod", ".status.assignedPod", "Pod that it is assigned to."),
+    text("Pod", ".status.assignedPod", "Pod to which the Run is assigned."),
     age,
-    wide(count("Attempt", ".status.attempt", "Number of the attempt.")),
-    wide(text("Duration", ".status.duration", "Length of the last attempt.")),
-    wide(text("Message", ".status.message", "A sentence for people.")),
+    wide(count("Attempt", ".status.attempt", "Number of the current attempt.")),
+    wide(text("Duration", ".status.duration", "Duration of the last attempt.")),
+    wide(text("Message", ".status.message", "Human-readable details about the current state.")),
   ],
   selectable: [".spec.runtime", ".status.phase", ".status.assignedPod"],
   conditions: {
-    Succeeded: "The Run ended well (True) or not (False); absent before its end.",
-    Finished: "The Run has ended, however it did; absent before its end.",
-    Scheduled: "False while the Run waits; the reason says for what.",
-    Ready: "A function or session can be reached.",
+    Succeeded: "True if the Run succeeded, and False if it did not. Absent until the Run finishes.",
+    Finished: "The Run has finished, with any outcome. Absent until then.",
+    Scheduled: "False while the Run is waiting for a Pod. The reason explains why.",
+    Ready: "The function or session is accepting requests.",
   },
 };
 
@@ -105,26 +105,26 @@ const runtime: KindEntry = {
   resource: runtimes,
   shortNames: ["rt"],
   description:
-    "A Runtime is a pool of warm Pods that execute Runs. Runs on one Pod trust each other: a Pod is no isolation for hostile code.",
+    "A Runtime is a pool of warm Pods that execute Runs. Runs that share a Pod are not isolated from each other, so they must trust each other.",
   spec: RuntimeSpec,
   status: RuntimeStatus,
   columns: [
-    text("Image", ".spec.template.spec.containers[0].image", "Image of the container `runtime`."),
-    count("Ready", ".status.readyReplicas", "Pods that take Runs."),
-    count("Replicas", ".spec.replicas", "Pods that are wanted."),
-    count("Active", ".status.activeRuns", "Runs on the Pods now."),
+    text("Image", ".spec.template.spec.containers[0].image", "Image of the `runtime` container."),
+    count("Ready", ".status.readyReplicas", "Number of Pods that are ready to accept Runs."),
+    count("Replicas", ".spec.replicas", "Desired number of Pods."),
+    count("Active", ".status.activeRuns", "Number of Runs that are currently on the Pods."),
     age,
   ],
   selectable: [],
   conditions: {
-    Available: "All Pods that are wanted are ready.",
-    Progressing: "Pods are being made or replaced.",
-    Degraded: "The pool cannot be what the spec says; the message says why.",
+    Available: "The desired number of Pods is ready.",
+    Progressing: "Pods are being created or replaced.",
+    Degraded: "The pool cannot reach its desired state. The message explains why.",
   },
   name: {
     maxLength: maxRuntimeName,
     pattern: patterns.label,
-    why: "its Pods are named after it, with a hash and an id behind, and have at most 63 characters without dots",
+    why: "Pod names consist of this name, a hash and an ID, and are limited to 63 characters without dots",
   },
   scale: true,
 };
@@ -137,16 +137,16 @@ const persistentWorkspace: KindEntry = {
   status: PersistentWorkspaceStatus,
   columns: [
     phase,
-    text("Runtime", ".spec.runtime", "The Runtime whose Pods hold it."),
+    text("Runtime", ".spec.runtime", "Runtime whose Pod holds the workspace."),
     text("Pod", ".status.boundPod", "Pod that holds the directory."),
-    text("In use", condition("InUse"), "Whether Runs that have not ended refer to it."),
+    text("In use", condition("InUse"), "Whether unfinished Runs refer to the workspace."),
     age,
   ],
   selectable: [".spec.runtime", ".status.phase", ".status.boundPod"],
   conditions: {
     Bound: "The workspace is bound to a Pod.",
     PodReady: "The bound Pod is ready.",
-    InUse: "Runs that have not ended refer to it.",
+    InUse: "Unfinished Runs refer to the workspace.",
   },
 };
 
@@ -157,54 +157,54 @@ const workflow: KindEntry = {
   spec: WorkflowSpec,
   status: WorkflowStatus,
   columns: [
-    text("Valid", condition("Valid"), "Whether it compiles."),
+    text("Valid", condition("Valid"), "Whether the Workflow is valid."),
     count("Jobs", ".status.jobs", "Number of jobs."),
     age,
   ],
   selectable: [],
-  conditions: { Valid: "Graph, references and expressions compile." },
+  conditions: { Valid: "The job graph, references and expressions are valid." },
 };
 
 const action: KindEntry = {
   resource: actions,
   shortNames: [],
-  description: "An Action is a row of steps that jobs use by name.",
+  description: "An Action is a reusable sequence of steps that jobs run with `uses`.",
   spec: ActionSpec,
   status: ActionStatus,
   columns: [
-    text("Valid", condition("Valid"), "Whether it compiles."),
+    text("Valid", condition("Valid"), "Whether the Action is valid."),
     count("Steps", ".status.steps", "Number of steps."),
     age,
   ],
   selectable: [],
-  conditions: { Valid: "Steps and expressions compile." },
+  conditions: { Valid: "The steps and expressions are valid." },
 };
 
 const workflowRun: KindEntry = {
   resource: workflowRuns,
   shortNames: ["wfr"],
-  description: "A WorkflowRun is one execution of a Workflow, or of the jobs that it holds itself.",
+  description: "A WorkflowRun is one execution of a Workflow, or of jobs that are defined inline.",
   spec: WorkflowRunSpec,
   status: WorkflowRunStatus,
   columns: [
-    text("Workflow", ".spec.workflowRef.name", "The Workflow; empty for jobs of its own."),
+    text("Workflow", ".spec.workflowRef.name", "Workflow that is executed. Empty if the jobs are defined inline."),
     phase,
     reason,
-    text("Gate", '.status.jobs.*.steps[?(@.phase=="Suspended")].name', "A gate that waits for a Resume."),
-    text("Lacks", `${lacking}.reason`, "What a job waits for, in one word."),
-    text("Progress", ".status.progress", "Jobs ended of all jobs."),
+    text("Gate", '.status.jobs.*.steps[?(@.phase=="Suspended")].name', "Gate that is waiting to be resumed."),
+    text("Lacks", `${lacking}.reason`, "Machine-readable reason why a job is waiting."),
+    text("Progress", ".status.progress", "Number of finished jobs and total number of jobs."),
     age,
-    wide(text("Message", ".status.message", "A sentence for people.")),
-    wide(text("Waits", `${lacking}.message`, "Which job waits for what.")),
+    wide(text("Message", ".status.message", "Human-readable details about the current state.")),
+    wide(text("Waits", `${lacking}.message`, "Which job is waiting, and why.")),
   ],
   selectable: [],
   conditions: {
-    Succeeded: "The run ended well (True) or not (False); absent before its end.",
-    Finished: "The run has ended, however it did; absent before its end.",
-    Suspended: "Nothing new is started.",
+    Succeeded: "True if the run succeeded, and False if it did not. Absent until the run finishes.",
+    Finished: "The run has finished, with any outcome. Absent until then.",
+    Suspended: "The run is suspended, so nothing new starts.",
     WorkspaceReady: "The files of all running jobs are available.",
   },
-  name: { maxLength: maxLabelLength, why: "it becomes a label of its child objects" },
+  name: { maxLength: maxLabelLength, why: "the name is used as a label value on child objects" },
 };
 
 const workflowAction: KindEntry = {
@@ -216,16 +216,16 @@ const workflowAction: KindEntry = {
   status: WorkflowActionStatus,
   columns: [
     text("Target", ".spec.workflowRef.name", "The WorkflowRun."),
-    text("Action", ".spec.action", "What is asked for."),
+    text("Action", ".spec.action", "Action that is requested."),
     text("Phase", ".status.phase", "Outcome."),
     age,
     wide(reason),
-    wide(text("Message", ".status.message", "A sentence for people.")),
+    wide(text("Message", ".status.message", "Human-readable details about the current state.")),
   ],
   selectable: [],
   conditions: {
-    Succeeded: "The action was applied (True) or refused (False); absent before its end.",
-    Finished: "The action has been answered, however that was; absent before its end.",
+    Succeeded: "True if the request was applied, and False if it was rejected. Absent until it is processed.",
+    Finished: "The request has been processed, with any outcome. Absent until then.",
   },
 };
 

@@ -65,7 +65,7 @@ const known: ReadonlySet<string> = new Set([...before, ...nested]);
  */
 export function structural(schema: TSchema, path = "$"): Structural {
   const foreign = Object.keys(schema).filter((keyword) => !known.has(keyword));
-  if (foreign.length > 0) throw new Error(`${path}: a structural schema has no ${foreign.join(", ")}`);
+  if (foreign.length > 0) throw new Error(`${path}: a structural schema must not contain ${foreign.join(", ")}`);
   const node: Record<string, unknown> = {};
   for (const keyword of before) {
     const value: unknown = schema[keyword];

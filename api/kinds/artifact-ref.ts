@@ -5,45 +5,55 @@ import { Enum, ObjectName, RelativePath, Time } from "../schema.ts";
 export const ArtifactRef = Type.Object(
   {
     name: Type.String({ description: "File name of the artifact.", minLength: 1, maxLength: 255 }),
-    driver: Enum(["Filesystem", "S3"], { description: "The kind of store." }),
-    type: Enum(["File", "Directory"], { description: "Directory artifacts are stored as tar.gz." }),
+    driver: Enum(["Filesystem", "S3"], { description: "Type of the store that holds the artifact." }),
+    type: Enum(["File", "Directory"], {
+      description: "Whether the artifact is a file or a directory. A directory is stored as a tar.gz archive.",
+    }),
     location: Type.Object(
       {
         filesystem: Type.Optional(
           Type.Object(
             {
-              path: RelativePath("Path below the root of the store."),
-              volumeClaimName: Type.Optional(ObjectName("The claim that holds the store.")),
+              path: RelativePath("Path of the artifact, relative to the root of the store."),
+              volumeClaimName: Type.Optional(ObjectName("Name of the PersistentVolumeClaim that holds the store.")),
             },
-            { description: "Coordinates in a filesystem store." },
+            { description: "Location of the artifact in a filesystem store." },
           ),
         ),
         s3: Type.Optional(
           Type.Object(
             {
-              bucket: Type.String({ description: "Bucket.", minLength: 1, maxLength: 255 }),
+              bucket: Type.String({ description: "Name of the bucket.", minLength: 1, maxLength: 255 }),
               key: Type.String({ description: "Key of the object.", minLength: 1, maxLength: 4096 }),
             },
-            { description: "Coordinates in an S3 store." },
+            { description: "Location of the artifact in an S3 store." },
           ),
         ),
       },
       {
-        description: "Exactly one member, matching the driver.",
+        description: "Where the artifact is stored. Exactly one field must be set, and it must match `driver`.",
         "x-kubernetes-validations": [
           { rule: "has(self.filesystem) != has(self.s3)", message: "exactly one of filesystem and s3 must be set" },
         ],
       },
     ),
-    sizeBytes: Type.Integer({ description: "Size in bytes.", minimum: 0, format: "int64" }),
-    digest: Type.String({ description: "SHA-256 of the bytes.", maxLength: 71, pattern: "^sha256:[0-9a-f]{64}$" }),
-    contentType: Type.Optional(Type.String({ description: "Media type.", maxLength: 255 })),
-    executable: Type.Optional(Type.Boolean({ description: "The file could be executed, and can be where it is put." })),
-    modifiedAt: Type.Optional(Time("When the file was last changed; it has that time where it is put.")),
-    createdAt: Type.Optional(Time("When it was stored.")),
+    sizeBytes: Type.Integer({ description: "Size of the stored artifact in bytes.", minimum: 0, format: "int64" }),
+    digest: Type.String({
+      description: "SHA-256 digest of the stored artifact.",
+      maxLength: 71,
+      pattern: "^sha256:[0-9a-f]{64}$",
+    }),
+    contentType: Type.Optional(Type.String({ description: "Media type of the artifact.", maxLength: 255 })),
+    executable: Type.Optional(
+      Type.Boolean({
+        description: "Whether the file was executable. The executable bit is restored when the artifact is downloaded.",
+      }),
+    ),
+    modifiedAt: Type.Optional(Time("Modification time of the file. It is restored when the artifact is downloaded.")),
+    createdAt: Type.Optional(Time("Time at which the artifact was stored.")),
   },
   {
-    description: "A stored artifact.",
+    description: "Reference to a stored artifact.",
     "x-kubernetes-validations": [
       {
         rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)",

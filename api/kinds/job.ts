@@ -5,109 +5,169 @@ import { AnyValue, AtomicList, Duration, Enum, MapOf, WorkingPath } from "../sch
 export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
 
 /** A key of GitHub Actions that we do not support: declared so that it survives pruning, refused by admission. */
-const foreign = () => Type.Optional(AnyValue({ description: "Not supported; refused at creation." }));
+const foreign = () =>
+  Type.Optional(AnyValue({ description: "Not supported. An object that sets this field is rejected." }));
 
 const Expression = (description: string, maxLength = 8192) => Type.String({ description, maxLength });
 /** Values may be numbers and truth values, as people write them: `PORT: 8080`. */
 const Env = () =>
   Type.Optional(
-    MapOf(AnyValue(), { description: "Environment variables; texts, numbers, true or false.", maxProperties: 256 }),
+    MapOf(AnyValue(), {
+      description: "Environment variables. Each value can be a string, a number or a boolean.",
+      maxProperties: 256,
+    }),
   );
 /** `if: false` is no text. */
-const Condition = () => Type.Optional(AnyValue({ description: "Runs only if this expression holds." }));
-const With = () => Type.Optional(MapOf(AnyValue(), { description: "Inputs of what `uses` names.", maxProperties: 64 }));
+const Condition = () =>
+  Type.Optional(
+    AnyValue({ description: "Condition under which the job or step runs, as an expression or a boolean." }),
+  );
+const With = () =>
+  Type.Optional(
+    MapOf(AnyValue(), { description: "Inputs to pass to the Action or Workflow in `uses`.", maxProperties: 64 }),
+  );
 
 const Retry = () =>
   Type.Optional(
     Type.Object(
       {
-        attempts: Type.Integer({ description: "Attempts in all.", minimum: 1, maximum: 100 }),
+        attempts: Type.Integer({
+          description: "Maximum number of attempts, including the first.",
+          minimum: 1,
+          maximum: 100,
+        }),
         backoff: Type.Optional(
-          Duration("Delay before the second attempt (default 1s); doubles each time, at most 60s."),
+          Duration(
+            "Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.",
+          ),
         ),
       },
-      { description: "Repeat after a failure." },
+      { description: "How to retry after a failure." },
     ),
   );
 
 const Minutes = () =>
-  Type.Optional(Type.Number({ description: "`timeout`, in minutes.", minimum: 0, maximum: 525600 }));
+  Type.Optional(
+    Type.Number({
+      description: "Timeout in minutes. This is an alternative to `timeout`.",
+      minimum: 0,
+      maximum: 525600,
+    }),
+  );
 const Directory = () =>
-  Type.Optional(Expression("Where scripts run, from the directory of the job; may have expressions.", 1024));
-const Shell = () => Type.Optional(Type.String({ description: "Shell of `run`.", maxLength: 63 }));
+  Type.Optional(
+    Expression("Directory in which scripts run, relative to the job's directory. Can contain expressions.", 1024),
+  );
+const Shell = () => Type.Optional(Type.String({ description: "Shell that executes the `run` script.", maxLength: 63 }));
 
 export const Defaults = () =>
   Type.Optional(
     Type.Object(
       {
-        run: Type.Object({ shell: Shell(), "working-directory": Directory() }, { description: "Of steps with `run`." }),
+        run: Type.Object(
+          { shell: Shell(), "working-directory": Directory() },
+          { description: "Default settings for steps that have `run`." },
+        ),
       },
-      { description: "What holds for steps that do not say it themselves." },
+      { description: "Default settings, which individual steps can override." },
     ),
   );
 
 export const Concurrency = () =>
   Type.Optional(
-    AnyValue({ description: "A group of which one runs at a time: its name, or `{group, cancel-in-progress}`." }),
+    AnyValue({
+      description:
+        "Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress}`.",
+    }),
   );
 
 export const StepSpec = Type.Object(
   {
     id: Type.Optional(
-      Type.String({ description: "What the step is known by in its job.", maxLength: 63, pattern: identifierPattern }),
+      Type.String({
+        description: "Identifier of the step, unique within its job.",
+        maxLength: 63,
+        pattern: identifierPattern,
+      }),
     ),
-    name: Type.Optional(Expression("Without `id`, what the step is known by: this, without spaces.", 256)),
+    name: Type.Optional(
+      Expression(
+        "Name of the step. If `id` is not set, the identifier is derived from this name and contains no spaces.",
+        256,
+      ),
+    ),
     if: Condition(),
     env: Env(),
-    timeout: Type.Optional(Duration("Longest time of the step.")),
-    "continue-on-error": Type.Optional(AnyValue({ description: "A failure of this step is no failure of the job." })),
+    timeout: Type.Optional(Duration("Maximum duration of the step.")),
+    "continue-on-error": Type.Optional(
+      AnyValue({ description: "If true, a failure of this step does not fail the job." }),
+    ),
     retry: Retry(),
     artifacts: Type.Optional(
       AtomicList(
         Type.Object({
           from: Type.String({
-            description: "`jobs.JOB.artifacts.NAME` of a job in `needs`, or `jobs.JOB.artifacts` for all that it has.",
+            description:
+              "Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job.",
             maxLength: 512,
             pattern:
               "^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts\\..+$|^jobs\\.[A-Za-z][A-Za-z0-9_-]{0,62}\\.artifacts$",
           }),
           pattern: Type.Optional(
             Type.String({
-              description: "With `jobs.JOB.artifacts`: only those whose name fits. `*` is any text, `?` one character.",
+              description:
+                "Downloads only the artifacts whose names match this pattern, when `from` is `jobs.JOB.artifacts`. `*` matches any string, and `?` matches one character.",
               minLength: 1,
               maxLength: 512,
             }),
           ),
-          path: WorkingPath("Where to put it, below the working directory; for several their directory."),
+          path: WorkingPath(
+            "Destination path, relative to the working directory. For several artifacts, this is the directory that receives them.",
+          ),
         }),
-        { description: "Artifacts of earlier jobs.", maxItems: 32 },
+        { description: "Artifacts of earlier jobs to download before the step starts.", maxItems: 32 },
       ),
     ),
     run: Type.Optional(Type.String({ description: "Script to run.", minLength: 1, maxLength: 262144 })),
     shell: Shell(),
     "working-directory": Directory(),
     // Checked by admission, which can tell what to write instead of an action of GitHub.
-    uses: Type.Optional(Type.String({ description: "Action to run.", minLength: 1, maxLength: 253 })),
+    uses: Type.Optional(Type.String({ description: "Name of the Action to run.", minLength: 1, maxLength: 253 })),
     with: With(),
     suspend: Type.Optional(
       Type.Object(
         {
-          duration: Type.Optional(Duration("Resumes by itself after this time.")),
-          message: Type.Optional(Type.String({ description: "What is waited for.", maxLength: 1024 })),
+          duration: Type.Optional(Duration("Time after which the gate resumes automatically.")),
+          message: Type.Optional(
+            Type.String({ description: "Message that explains what the gate is waiting for.", maxLength: 1024 }),
+          ),
           outputs: Type.Optional(
             MapOf(
               Type.Object({
-                default: Type.Optional(Type.String({ description: "Value without a supplied one.", maxLength: 8192 })),
-                description: Type.Optional(Type.String({ description: "Meaning.", maxLength: 1024 })),
+                default: Type.Optional(
+                  Type.String({
+                    description: "Value to use if the Resume action does not supply one.",
+                    maxLength: 8192,
+                  }),
+                ),
+                description: Type.Optional(
+                  Type.String({ description: "Human-readable description of the output.", maxLength: 1024 }),
+                ),
                 options: Type.Optional(
-                  AtomicList(Type.String({ maxLength: 8192 }), { description: "Allowed values.", maxItems: 64 }),
+                  AtomicList(Type.String({ maxLength: 8192 }), {
+                    description: "Values that are allowed for the output.",
+                    maxItems: 64,
+                  }),
                 ),
               }),
-              { description: "Values that a Resume supplies.", maxProperties: 64 },
+              {
+                description: "Outputs of the gate, by name. A Resume action supplies their values.",
+                maxProperties: 64,
+              },
             ),
           ),
         },
-        { description: "A gate: waits for a Resume." },
+        { description: "Makes the step a gate, which pauses the job until it is resumed." },
       ),
     ),
     "timeout-minutes": Minutes(),
@@ -126,43 +186,67 @@ export type StepSpec = Static<typeof StepSpec>;
 export const JobSpec = Type.Object(
   {
     "runs-on": Type.Optional(
-      Type.String({ description: "Runtime that runs the steps; may have expressions.", minLength: 1, maxLength: 1024 }),
+      Type.String({
+        description: "Name of the Runtime that runs the steps. Can contain expressions.",
+        minLength: 1,
+        maxLength: 1024,
+      }),
     ),
     needs: Type.Optional(
-      Type.Unsafe<string | string[]>(AnyValue({ description: "Jobs that must succeed first: one id, or a list." })),
+      Type.Unsafe<string | string[]>(
+        AnyValue({
+          description: "Jobs that must succeed before this job starts, as a single job ID or a list of IDs.",
+        }),
+      ),
     ),
     if: Condition(),
     env: Env(),
     outputs: Type.Optional(
-      MapOf(Expression("Expression over the steps."), { description: "Values for other jobs.", maxProperties: 64 }),
+      MapOf(Expression("Expression that computes the output from the job's steps."), {
+        description: "Outputs of the job, by name. Jobs that need this job can read them.",
+        maxProperties: 64,
+      }),
     ),
-    timeout: Type.Optional(Duration("Longest time of the job.")),
-    "continue-on-error": Type.Optional(AnyValue({ description: "A failure of this job is no failure of the run." })),
+    timeout: Type.Optional(Duration("Maximum duration of the job.")),
+    "continue-on-error": Type.Optional(
+      AnyValue({ description: "If true, a failure of this job does not fail the WorkflowRun." }),
+    ),
     strategy: Type.Optional(
       Type.Object(
         {
-          matrix: Type.Optional(AnyValue({ description: "Values; one instance for each combination." })),
-          "max-parallel": Type.Optional(Type.Integer({ description: "Instances at a time.", minimum: 1 })),
-          "fail-fast": Type.Optional(Type.Boolean({ description: "One failure stops the others; default true." })),
+          matrix: Type.Optional(
+            AnyValue({ description: "Variables and their values. The job runs one instance for each combination." }),
+          ),
+          "max-parallel": Type.Optional(
+            Type.Integer({ description: "Maximum number of instances that run at the same time.", minimum: 1 }),
+          ),
+          "fail-fast": Type.Optional(
+            Type.Boolean({
+              description: "If true, the other instances are cancelled when one fails. Defaults to true.",
+            }),
+          ),
         },
-        { description: "Several instances of the job." },
+        { description: "Runs several instances of the job with different values." },
       ),
     ),
     retry: Retry(),
     steps: Type.Optional(
-      AtomicList(StepSpec, { description: "Steps, one after the other.", minItems: 1, maxItems: 128 }),
+      AtomicList(StepSpec, { description: "Steps of the job, which run in order.", minItems: 1, maxItems: 128 }),
     ),
     uses: Type.Optional(
-      Type.String({ description: "Reusable Workflow that is the job.", minLength: 1, maxLength: 253 }),
+      Type.String({ description: "Name of a reusable Workflow to run as this job.", minLength: 1, maxLength: 253 }),
     ),
     with: With(),
-    name: Type.Optional(Expression("What the job is for, for who reads it.", 256)),
+    name: Type.Optional(Expression("Human-readable name of the job.", 256)),
     container: Type.Optional(
-      AnyValue({ description: "An image, or `{image, env}`: the job runs on the Runtime that is named like it." }),
+      AnyValue({
+        description:
+          "Container image, as a string or as `{image, env}`. The job runs on the Runtime that is named after the image.",
+      }),
     ),
     services: Type.Optional(
       MapOf(AnyValue(), {
-        description: "Servers that live as long as the job: `{image, env, ports, options}`.",
+        description: "Service containers that run for the duration of the job, each as `{image, env, ports, options}`.",
         maxProperties: 16,
       }),
     ),
@@ -189,17 +273,22 @@ export const Inputs = () =>
     MapOf(
       Type.Object({
         type: Type.Optional(
-          Enum(["string", "number", "boolean", "choice"], { description: "Type of the value.", default: "string" }),
+          Enum(["string", "number", "boolean", "choice"], { description: "Type of the input.", default: "string" }),
         ),
-        required: Type.Optional(Type.Boolean({ description: "Must be given." })),
-        default: Type.Optional(AnyValue({ description: "Value when it is not given." })),
+        required: Type.Optional(Type.Boolean({ description: "Whether the caller must provide the input." })),
+        default: Type.Optional(AnyValue({ description: "Value to use if the caller does not provide the input." })),
         options: Type.Optional(
-          AtomicList(Type.String({ maxLength: 8192 }), { description: "Values of a choice.", maxItems: 64 }),
+          AtomicList(Type.String({ maxLength: 8192 }), {
+            description: "Allowed values for an input of type `choice`.",
+            maxItems: 64,
+          }),
         ),
-        description: Type.Optional(Type.String({ description: "Meaning.", maxLength: 1024 })),
+        description: Type.Optional(
+          Type.String({ description: "Human-readable description of the input.", maxLength: 1024 }),
+        ),
         deprecationMessage: foreign(),
       }),
-      { description: "Inputs.", maxProperties: 64 },
+      { description: "Inputs that a caller can provide, by name.", maxProperties: 64 },
     ),
   );
 
@@ -207,10 +296,12 @@ export const Outputs = () =>
   Type.Optional(
     MapOf(
       Type.Object({
-        value: Expression("Expression over jobs (Workflow) or steps (Action)."),
-        description: Type.Optional(Type.String({ description: "Meaning.", maxLength: 1024 })),
+        value: Expression("Expression that computes the output from the jobs of a Workflow or the steps of an Action."),
+        description: Type.Optional(
+          Type.String({ description: "Human-readable description of the output.", maxLength: 1024 }),
+        ),
       }),
-      { description: "Outputs.", maxProperties: 64 },
+      { description: "Outputs that are returned to the caller, by name.", maxProperties: 64 },
     ),
   );
 

@@ -6,26 +6,31 @@ export const workspacePhases = ["Pending", "Bound", "Lost", "Released"] as const
 
 export const PersistentWorkspaceSpec = Type.Object(
   {
-    runtime: LabelName("The Runtime whose workspace volume holds it."),
+    runtime: LabelName("Name of the Runtime whose workspace volume holds the directory."),
     mode: Type.Optional(
       Enum(["RuntimePodLocal"], {
-        description: "RuntimePodLocal: a directory on one Runtime Pod.",
+        description: "How the workspace is stored. `RuntimePodLocal` is a directory on one Runtime Pod.",
         default: "RuntimePodLocal",
       }),
     ),
     ttlSecondsAfterUnused: Type.Optional(
-      Type.Integer({ description: "Deleted after this time unused; absent means never.", minimum: 0, format: "int32" }),
+      Type.Integer({
+        description:
+          "Number of seconds for which the workspace can be unused before it is deleted. If not set, it is never deleted automatically.",
+        minimum: 0,
+        format: "int32",
+      }),
     ),
     cleanupPolicy: Type.Optional(
       Enum(["DeleteAfterTTL", "Retain"], {
-        description: "Retain switches the automatic deletion off.",
+        description: "Whether the workspace is deleted when its TTL expires. `Retain` disables automatic deletion.",
         default: "DeleteAfterTTL",
       }),
     ),
   },
   {
     description:
-      "A directory that several Runs share. All who use it must trust each other: it is no isolation between hostile users.",
+      "Desired state of the workspace, a directory that several Runs share. A workspace does not isolate its users, so they must trust each other.",
     "x-kubernetes-validations": immutable("runtime", "mode"),
   },
 );
@@ -33,21 +38,39 @@ export type PersistentWorkspaceSpec = Static<typeof PersistentWorkspaceSpec>;
 
 export const PersistentWorkspaceStatus = Type.Object(
   {
-    phase: Enum(workspacePhases, { description: "Lost is final; a Released workspace takes no new Run." }),
+    phase: Enum(workspacePhases, {
+      description:
+        "Current phase of the workspace. `Lost` is permanent, and a `Released` workspace does not accept new Runs.",
+    }),
     observedGeneration: ObservedGeneration(),
-    reason: Type.Optional(Type.String({ description: "One word from the reasons registry.", maxLength: 63 })),
-    message: Type.Optional(Type.String({ description: "A sentence for people.", maxLength: 4096 })),
-    runtime: Type.Optional(Type.String({ description: "The Runtime it was bound for.", maxLength: 63 })),
-    boundPod: Type.Optional(Type.String({ description: "Pod that holds the directory.", maxLength: 253 })),
-    boundPodUID: Type.Optional(Type.String({ description: "UID of that Pod; never changes.", maxLength: 64 })),
-    path: Type.Optional(Type.String({ description: "The directory in the Pod.", maxLength: 4096 })),
-    boundTime: Type.Optional(Time("When it was bound; the first unused interval counts from here.")),
-    lastUsedTime: Type.Optional(Time("When the last Run that used it ended.")),
-    activeRuns: Type.Optional(Type.Integer({ description: "Runs that refer to it and have not ended.", minimum: 0 })),
+    reason: Type.Optional(
+      Type.String({
+        description: "Machine-readable reason for the current state. Run `krt explain REASON` for details.",
+        maxLength: 63,
+      }),
+    ),
+    message: Type.Optional(
+      Type.String({ description: "Human-readable details about the current state.", maxLength: 4096 }),
+    ),
+    runtime: Type.Optional(
+      Type.String({ description: "Name of the Runtime to which the workspace was bound.", maxLength: 63 }),
+    ),
+    boundPod: Type.Optional(Type.String({ description: "Name of the Pod that holds the directory.", maxLength: 253 })),
+    boundPodUID: Type.Optional(
+      Type.String({ description: "UID of the bound Pod. It cannot change once it is set.", maxLength: 64 }),
+    ),
+    path: Type.Optional(Type.String({ description: "Path of the directory in the Pod.", maxLength: 4096 })),
+    boundTime: Type.Optional(
+      Time("Time at which the workspace was bound. Until a Run uses the workspace, the TTL counts from this time."),
+    ),
+    lastUsedTime: Type.Optional(Time("Time at which the last Run that used the workspace finished.")),
+    activeRuns: Type.Optional(
+      Type.Integer({ description: "Number of unfinished Runs that refer to the workspace.", minimum: 0 }),
+    ),
     conditions: Type.Optional(Conditions()),
   },
   {
-    description: "Where it is bound and how it is used.",
+    description: "Observed state of the workspace, including its Pod and its usage.",
     default: { phase: "Pending" },
     "x-kubernetes-validations": [
       {

@@ -6,31 +6,34 @@ export const Source = Type.Object(
   {
     inline: Type.Optional(
       Type.String({
-        description: "Text of the script; a first line `#!...` is honoured.",
+        description: "Contents of the script. If the first line is a shebang (`#!...`), it selects the interpreter.",
         minLength: 1,
         maxLength: 262144,
       }),
     ),
-    inlinePath: Type.Optional(WorkingPath("File name of inline function source.")),
+    inlinePath: Type.Optional(WorkingPath("File name under which the inline source of a function is saved.")),
     repoURL: Type.Optional(
-      Type.String({ description: "Git repository (https or ssh).", minLength: 1, maxLength: 2048 }),
+      Type.String({ description: "HTTPS or SSH URL of a Git repository to clone.", minLength: 1, maxLength: 2048 }),
     ),
     commitSHA: Type.Optional(
       Type.String({ description: "Commit, tag or branch to check out.", minLength: 1, maxLength: 256 }),
     ),
     credentialsSecretName: Type.Optional(
       ObjectName(
-        "Secret, listed by the Runtime: `username` and `password`, or `token`, for https; `ssh-privatekey` and `known_hosts` for ssh.",
+        "Name of a Secret with Git credentials, which must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.",
       ),
     ),
   },
   {
-    description: "Where the program comes from. Without it the arguments are the command.",
+    description: "Source of the program. If not set, `mode.task.args` is run as a command.",
     "x-kubernetes-validations": [
-      { rule: "!(has(self.inline) && has(self.repoURL))", message: "inline and repoURL exclude each other" },
-      { rule: "!has(self.commitSHA) || has(self.repoURL)", message: "commitSHA needs repoURL" },
-      { rule: "!has(self.credentialsSecretName) || has(self.repoURL)", message: "credentialsSecretName needs repoURL" },
-      { rule: "!has(self.inlinePath) || has(self.inline)", message: "inlinePath needs inline" },
+      { rule: "!(has(self.inline) && has(self.repoURL))", message: "inline and repoURL are mutually exclusive" },
+      { rule: "!has(self.commitSHA) || has(self.repoURL)", message: "commitSHA requires repoURL" },
+      {
+        rule: "!has(self.credentialsSecretName) || has(self.repoURL)",
+        message: "credentialsSecretName requires repoURL",
+      },
+      { rule: "!has(self.inlinePath) || has(self.inline)", message: "inlinePath requires inline" },
     ],
   },
 );
@@ -40,42 +43,46 @@ export const Mode = Type.Object(
     task: Type.Optional(
       Type.Object(
         {
-          entrypoint: Type.Optional(WorkingPath("Script inside a Git source; default `script`.")),
+          entrypoint: Type.Optional(
+            WorkingPath("Path of the script to run in the Git repository. Defaults to `script`."),
+          ),
           shared: Type.Optional(
             Type.Object(
               {
                 ownEnv: Type.Optional(
                   AtomicList(Type.String({ maxLength: 256 }), {
-                    description: "Names in `env` that win over what earlier Runs handed on.",
+                    description:
+                      "Names of variables in `env` that take precedence over variables exported by earlier Runs.",
                     maxItems: 512,
                   }),
                 ),
                 maskedSecret: Type.Optional(
-                  ObjectName("A Secret whose values are masked, should the Runtime list it."),
+                  ObjectName("Name of a Secret whose values are masked, provided that the Runtime lists the Secret."),
                 ),
               },
               {
                 description:
-                  "Such Runs of one workspace hand each other variables and masks. What they leave running lives until the workspace has a TTL, or goes.",
+                  "Shares environment variables and masked values with the other Runs in the workspace that set this field. Processes that these Runs leave behind keep running until the workspace is given a TTL or is deleted.",
               },
             ),
           ),
           workingDir: Type.Optional(
             Type.String({
-              description: "Where the program starts, from the directory of the Run.",
+              description: "Directory in which the program starts, relative to the Run's directory.",
               minLength: 1,
               maxLength: 4096,
             }),
           ),
           args: Type.Optional(
             AtomicList(Type.String({ maxLength: 8192 }), {
-              description: "Arguments of the script, or the command itself when there is no source.",
+              description:
+                "Arguments to pass to the script. If the Run has no source, this is the command and its arguments.",
               minItems: 1,
               maxItems: 256,
             }),
           ),
         },
-        { description: "Run once to the end." },
+        { description: "Runs the program once, to completion." },
       ),
     ),
     function: Type.Optional(
@@ -83,55 +90,68 @@ export const Mode = Type.Object(
         {
           handler: Type.String({
             description:
-              "`module.function` (Python, Node) or `file.function` (bash); the ending of the file tells which.",
+              "Function to call, as `module.function` for Python and Node.js, or `file.function` for Bash. The file extension determines the language.",
             minLength: 1,
             maxLength: 512,
           }),
           idleTimeoutSeconds: Type.Optional(
-            Type.Integer({ description: "End after this time without a call.", minimum: 1 }),
+            Type.Integer({ description: "Number of seconds without a call after which the Run ends.", minimum: 1 }),
           ),
           parallelism: Type.Optional(
             Type.Integer({
-              description: "Calls at a time, each in a process of its own (default 4).",
+              description: "Maximum number of concurrent calls. Each runs in a separate worker process. Defaults to 4.",
               minimum: 1,
               maximum: 64,
             }),
           ),
           queueSize: Type.Optional(
             Type.Integer({
-              description: "Calls that may wait for their turn (default 64).",
+              description: "Maximum number of calls that can wait in the queue. Defaults to 64.",
               minimum: 0,
               maximum: 1024,
             }),
           ),
-          callTimeout: Type.Optional(Duration("Longest time of one call, waiting included (default 30s).")),
+          callTimeout: Type.Optional(
+            Duration("Maximum duration of one call, including its time in the queue. Defaults to 30s."),
+          ),
           workerCalls: Type.Optional(
-            Type.Integer({ description: "A process is replaced after so many calls.", minimum: 1 }),
+            Type.Integer({ description: "Number of calls after which a worker process is replaced.", minimum: 1 }),
           ),
           workerMemory: Type.Optional(
             Quantity({
-              description: "A process that has needed more memory is replaced after its call (Python, Node).",
+              description:
+                "Memory threshold for a worker process. A worker that exceeds it is replaced after its current call. Applies to Python and Node.js.",
             }),
           ),
         },
-        { description: "Stay loaded and answer calls." },
+        { description: "Keeps the code loaded and serves calls to a function." },
       ),
     ),
     session: Type.Optional(
       Type.Object(
         {
           leaseTimeoutSeconds: Type.Optional(
-            Type.Integer({ description: "Close after this time without a connected client.", minimum: 1 }),
+            Type.Integer({
+              description: "Number of seconds without a connected client after which the session closes.",
+              minimum: 1,
+            }),
           ),
           idleTimeoutSeconds: Type.Optional(
-            Type.Integer({ description: "Close after this time without an operation.", minimum: 1 }),
+            Type.Integer({
+              description: "Number of seconds without an operation after which the session closes.",
+              minimum: 1,
+            }),
           ),
           parallelism: Type.Optional(
-            Type.Integer({ description: "Commands that run at a time (default 1).", minimum: 1, maximum: 32 }),
+            Type.Integer({
+              description: "Maximum number of commands that run at the same time. Defaults to 1.",
+              minimum: 1,
+              maximum: 32,
+            }),
           ),
           queueSize: Type.Optional(
             Type.Integer({
-              description: "Commands that may wait for their turn (default 32).",
+              description: "Maximum number of commands that can wait in the queue. Defaults to 32.",
               minimum: 1,
               maximum: 32,
             }),
@@ -142,12 +162,12 @@ export const Mode = Type.Object(
             ),
           ),
         },
-        { description: "Stay open for commands and file operations, with files that stay between them." },
+        { description: "Keeps the Run open for commands and file operations. Files persist between operations." },
       ),
     ),
   },
   {
-    description: "How the Run executes; exactly one member.",
+    description: "How the Run executes. Exactly one of `task`, `function` and `session` must be set.",
     default: { task: {} },
     "x-kubernetes-validations": [
       {

@@ -27,45 +27,63 @@ export type RunPhase = (typeof runPhases)[number];
 export const WorkspaceReference = Type.Object(
   {
     name: ObjectName("Name of the workspace, in the namespace of the Run."),
-    kind: Type.Optional(Enum(["PersistentWorkspace"], { description: "Kind.", default: "PersistentWorkspace" })),
+    kind: Type.Optional(
+      Enum(["PersistentWorkspace"], { description: "Kind of the workspace.", default: "PersistentWorkspace" }),
+    ),
     apiGroup: Type.Optional(
-      Enum(["kruntimes.io/v1alpha1"], { description: "Group and version.", default: "kruntimes.io/v1alpha1" }),
+      Enum(["kruntimes.io/v1alpha1"], {
+        description: "API group and version of the workspace.",
+        default: "kruntimes.io/v1alpha1",
+      }),
     ),
   },
   {
     description:
-      "Workspace to execute in. All who use one workspace must trust each other: it is no isolation between hostile users.",
+      "Workspace in which the Run executes. A workspace does not isolate its users, so they must trust each other.",
   },
 );
 
 const LabelSelector = Type.Object(
   {
     matchLabels: Type.Optional(
-      MapOf(Type.String({ maxLength: 63 }), { description: "All of these labels.", maxProperties: 32 }),
+      MapOf(Type.String({ maxLength: 63 }), {
+        description: "Labels that a Run must have. All of them must match.",
+        maxProperties: 32,
+      }),
     ),
     matchExpressions: Type.Optional(
       AtomicList(
         Type.Object({
           key: Type.String({ description: "Label key.", minLength: 1, maxLength: 317 }),
-          operator: Enum(["In", "NotIn", "Exists", "DoesNotExist"], { description: "Relation." }),
+          operator: Enum(["In", "NotIn", "Exists", "DoesNotExist"], {
+            description: "How the label relates to `values`.",
+          }),
           values: Type.Optional(
-            AtomicList(Type.String({ maxLength: 63 }), { description: "Values of In and NotIn.", maxItems: 32 }),
+            AtomicList(Type.String({ maxLength: 63 }), {
+              description: "Label values for the operators `In` and `NotIn`.",
+              maxItems: 32,
+            }),
           ),
         }),
-        { description: "All of these requirements.", maxItems: 32 },
+        { description: "Requirements on the labels of a Run. All of them must be met.", maxItems: 32 },
       ),
     ),
   },
-  { description: "A selector over the labels of Runs." },
+  { description: "Selects Runs by their labels." },
 );
 export type LabelSelector = Static<typeof LabelSelector>;
 
 const AffinityTerm = Type.Object(
   {
     labelSelector: LabelSelector,
-    topologyKey: Enum(["kruntimes.io/runtime-pod"], { description: "The Runtime Pod is the only topology." }),
+    topologyKey: Enum(["kruntimes.io/runtime-pod"], {
+      description: "Topology domain of the term. The only supported domain is the Runtime Pod.",
+    }),
   },
-  { description: "Runs, and the place that they share." },
+  {
+    description:
+      "Selects a set of Runs, and the topology domain in which this Run is placed with them or apart from them.",
+  },
 );
 export type RunAffinityTerm = Static<typeof AffinityTerm>;
 
@@ -73,15 +91,18 @@ const AffinityRules = (description: string) =>
   Type.Object(
     {
       requiredDuringSchedulingIgnoredDuringExecution: Type.Optional(
-        AtomicList(AffinityTerm, { description: "Terms that must hold.", maxItems: 32 }),
+        AtomicList(AffinityTerm, {
+          description: "Terms that a Pod must satisfy for the Run to be scheduled to it.",
+          maxItems: 32,
+        }),
       ),
       preferredDuringSchedulingIgnoredDuringExecution: Type.Optional(
         AtomicList(
           Type.Object({
-            weight: Type.Integer({ description: "Weight.", minimum: 1, maximum: 100 }),
+            weight: Type.Integer({ description: "Weight of the term, from 1 to 100.", minimum: 1, maximum: 100 }),
             runAffinityTerm: AffinityTerm,
           }),
-          { description: "Terms that should hold.", maxItems: 32 },
+          { description: "Terms that the scheduler prefers to satisfy, but does not require.", maxItems: 32 },
         ),
       ),
     },
@@ -91,20 +112,24 @@ const AffinityRules = (description: string) =>
 const EnvVar = Type.Object(
   {
     name: Type.String({
-      description: "Variable name; names beginning with KRUNTIME_ are reserved.",
+      description: "Name of the variable. Names that begin with `KRUNTIME_` are reserved.",
       minLength: 1,
       maxLength: 256,
       pattern: variableName.source,
     }),
-    value: Type.Optional(Type.String({ description: "Its value.", maxLength: 32768 })),
+    value: Type.Optional(Type.String({ description: "Value of the variable.", maxLength: 32768 })),
     valueFrom: Type.Optional(
       Type.Object(
         {
-          secretKeyRef: Type.Optional(KeyRef("Key of a Secret that the Runtime lists.")),
-          configMapKeyRef: Type.Optional(KeyRef("Key of a ConfigMap that the Runtime lists.")),
+          secretKeyRef: Type.Optional(
+            KeyRef("Selects a key of a Secret. The Secret must be listed in the Runtime's `spec.secrets`."),
+          ),
+          configMapKeyRef: Type.Optional(
+            KeyRef("Selects a key of a ConfigMap. The ConfigMap must be listed in the Runtime's `spec.configMaps`."),
+          ),
         },
         {
-          description: "Value from a Secret or ConfigMap that the Runtime lists.",
+          description: "Reads the value from a Secret or ConfigMap that the Runtime lists.",
           "x-kubernetes-validations": [
             {
               rule: "has(self.secretKeyRef) != has(self.configMapKeyRef)",
@@ -117,7 +142,7 @@ const EnvVar = Type.Object(
   },
   {
     "x-kubernetes-validations": [
-      { rule: "!(has(self.value) && has(self.valueFrom))", message: "value and valueFrom exclude each other" },
+      { rule: "!(has(self.value) && has(self.valueFrom))", message: "value and valueFrom are mutually exclusive" },
     ],
   },
 );
@@ -126,10 +151,10 @@ export type EnvVar = Static<typeof EnvVar>;
 function KeyRef(description: string) {
   return Type.Object(
     {
-      name: ObjectName("Name of the object."),
-      key: DataKey("Key in it; its value has to be text."),
+      name: ObjectName("Name of the Secret or ConfigMap."),
+      key: DataKey("Key to read. Its value must be text, not binary data."),
       optional: Type.Optional(
-        Type.Boolean({ description: "Leave the variable out when there is no such object or key." }),
+        Type.Boolean({ description: "If true, the variable is omitted when the object or the key does not exist." }),
       ),
     },
     { description },
@@ -138,42 +163,53 @@ function KeyRef(description: string) {
 
 export const RunArtifactInput = Type.Object({
   ref: ArtifactRef,
-  path: WorkingPath("Where to put it, below the working directory."),
+  path: WorkingPath("Destination path of the artifact, relative to the working directory."),
 });
 export type RunArtifactInput = Static<typeof RunArtifactInput>;
 
 export const RetryPolicy = Type.Object(
   {
     maxAttempts: Type.Optional(
-      Type.Integer({ description: "Attempts in all, the first one included.", minimum: 1, maximum: 100, default: 1 }),
+      Type.Integer({
+        description: "Maximum number of attempts, including the first.",
+        minimum: 1,
+        maximum: 100,
+        default: 1,
+      }),
     ),
-    backoff: Type.Optional(Duration("Delay before the second attempt (default 1s); doubles each time, at most 60s.")),
+    backoff: Type.Optional(
+      Duration(
+        "Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.",
+      ),
+    ),
     retryableReasons: Type.Optional(
       AtomicList(Enum(retryableRunFailures), {
-        description: "Only these failures are retried; empty means all that are retryable.",
+        description: "Failure reasons to retry. If empty, all retryable failures are retried.",
         maxItems: 32,
       }),
     ),
   },
-  { description: "When a failed attempt is repeated." },
+  { description: "How to retry the Run after a failed attempt." },
 );
 
 export const RunSpec = Type.Object(
   {
-    runtime: LabelName("The Runtime that executes it."),
+    runtime: LabelName("Name of the Runtime that executes the Run."),
     source: Type.Optional(Source),
     mode: Type.Optional(Mode),
     workspace: Type.Optional(WorkspaceReference),
     artifactInputs: Type.Optional(
-      AtomicList(RunArtifactInput, { description: "Artifacts put in place before the start.", maxItems: 32 }),
+      AtomicList(RunArtifactInput, { description: "Artifacts to download before the program starts.", maxItems: 32 }),
     ),
     affinity: Type.Optional(
       Type.Object(
         {
-          runAffinity: Type.Optional(AffinityRules("Prefer or require Pods that run matching Runs.")),
-          runAntiAffinity: Type.Optional(AffinityRules("Avoid Pods that run matching Runs.")),
+          runAffinity: Type.Optional(
+            AffinityRules("Rules that prefer or require Pods that are executing matching Runs."),
+          ),
+          runAntiAffinity: Type.Optional(AffinityRules("Rules that avoid Pods that are executing matching Runs.")),
         },
-        { description: "Placement relative to other Runs." },
+        { description: "Rules for scheduling this Run relative to other Runs." },
       ),
     ),
     resources: Type.Optional(
@@ -181,40 +217,57 @@ export const RunSpec = Type.Object(
         {
           requests: Type.Optional(
             MapOf(Quantity(), {
-              description: "Logical capacity it takes from the Runtime Pod, whole numbers; `runs: 1` when absent.",
+              description:
+                "Amount of the Pod's logical capacity that the Run uses, in whole numbers. Defaults to `runs: 1`.",
               maxProperties: 16,
             }),
           ),
         },
-        { description: "Logical capacity." },
+        { description: "Logical resources that the Run needs. They count against the Runtime's `spec.capacity`." },
       ),
     ),
     isolation: Type.Optional(
-      Enum(["Pod"], { description: "Pod: a warm Pod for this Run alone. Absent: it shares one as capacity allows." }),
+      Enum(["Pod"], {
+        description:
+          "Set this to `Pod` to give the Run a dedicated Pod. If not set, the Run shares a Pod with other Runs as capacity allows.",
+      }),
     ),
     priority: Type.Optional(
-      Type.Integer({ description: "Higher is placed first; default 0.", minimum: -1000000, maximum: 1000000 }),
+      Type.Integer({
+        description: "Scheduling priority. Runs with a higher priority are scheduled first. Defaults to 0.",
+        minimum: -1000000,
+        maximum: 1000000,
+      }),
     ),
-    env: Type.Optional(ListMap(EnvVar, ["name"], { description: "Environment of the program.", maxItems: 256 })),
-    timeout: Type.Optional(Duration("Longest time of one attempt, from its start.")),
+    env: Type.Optional(
+      ListMap(EnvVar, ["name"], { description: "Environment variables for the program.", maxItems: 256 }),
+    ),
+    timeout: Type.Optional(Duration("Maximum duration of each attempt, measured from the start of the attempt.")),
     termination: Type.Optional(
       Type.Object(
         {
           mode: Enum(["Immediate", "Drain"], {
-            description: "Immediate cancels; Drain lets a session finish its operations, and a function its calls.",
+            description:
+              "How to terminate the Run. `Immediate` cancels it. `Drain` first lets a session finish its operations, or a function finish its calls.",
           }),
-          message: Type.Optional(Type.String({ description: "Why, for people.", maxLength: 1024 })),
+          message: Type.Optional(
+            Type.String({ description: "Human-readable explanation of why the Run is terminated.", maxLength: 1024 }),
+          ),
         },
-        { description: "Asks the Run to end. It cannot be taken back." },
+        { description: "Requests termination of the Run. The request cannot be withdrawn." },
       ),
     ),
     retryPolicy: Type.Optional(RetryPolicy),
     ttlSecondsAfterFinished: Type.Optional(
-      Type.Integer({ description: "Deleted this long after its end; absent means kept.", minimum: 0, format: "int32" }),
+      Type.Integer({
+        description: "Number of seconds after the Run finishes before it is deleted. If not set, the Run is kept.",
+        minimum: 0,
+        format: "int32",
+      }),
     ),
   },
   {
-    description: "What to execute, where and how often.",
+    description: "Specification of what to execute, on which Runtime, and how to retry it.",
     "x-kubernetes-validations": [
       ...immutable(
         "runtime",
@@ -232,32 +285,32 @@ export const RunSpec = Type.Object(
       ),
       {
         rule: "!has(oldSelf.termination) || (has(self.termination) && (self.termination.mode == oldSelf.termination.mode || self.termination.mode == 'Immediate'))",
-        message: "termination cannot be taken back or weakened",
+        message: "termination cannot be removed, or changed from Immediate to Drain",
         fieldPath: ".termination",
       },
       {
         rule: "!has(self.termination) || self.termination.mode != 'Drain' || (has(self.mode) && !has(self.mode.task))",
-        message: "Drain is for sessions and functions; use Immediate",
+        message: "Drain is only valid for sessions and functions; use Immediate",
         fieldPath: ".termination",
       },
       {
         rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && has(self.mode.__function__))",
-        message: "inlinePath is for functions",
+        message: "inlinePath is only valid for functions",
         fieldPath: ".source.inlinePath",
       },
       {
         rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL)))",
-        message: "a function needs source.inline with source.inlinePath, or source.repoURL",
+        message: "a function requires either source.inline with source.inlinePath, or source.repoURL",
         fieldPath: ".source",
       },
       {
         rule: "!has(self.mode) || !has(self.mode.task) || !has(self.mode.task.entrypoint) || (has(self.source) && has(self.source.repoURL))",
-        message: "entrypoint names a file of source.repoURL; leave it out for an inline script or a command",
+        message: "entrypoint requires source.repoURL; omit it for an inline script or a command",
         fieldPath: ".mode.task.entrypoint",
       },
       {
         rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL)))",
-        message: "a task needs a program: source.inline, source.repoURL, or a command in mode.task.args",
+        message: "a task requires a program: source.inline, source.repoURL, or a command in mode.task.args",
         fieldPath: ".source",
       },
       {
@@ -272,53 +325,80 @@ export type RunSpec = Static<typeof RunSpec>;
 
 /** One attempt that has ended (bounded history). */
 const RunAttempt = Type.Object({
-  number: Type.Integer({ description: "Attempt number, from 1." }),
-  pod: Type.Optional(Type.String({ description: "Pod that ran it.", maxLength: 253 })),
-  reason: Type.Optional(Type.String({ description: "Why it failed.", maxLength: 63 })),
-  startTime: Type.Optional(Time("Its start.")),
-  endTime: Type.Optional(Time("Its end.")),
+  number: Type.Integer({ description: "Number of the attempt, starting at 1." }),
+  pod: Type.Optional(Type.String({ description: "Name of the Pod that ran the attempt.", maxLength: 253 })),
+  reason: Type.Optional(Type.String({ description: "Reason why the attempt failed.", maxLength: 63 })),
+  startTime: Type.Optional(Time("Time at which the attempt started.")),
+  endTime: Type.Optional(Time("Time at which the attempt ended.")),
   exitCode: Type.Optional(Type.Integer({ description: "Exit code of the program." })),
 });
 
 const RunEndpoint = Type.Object(
   {
-    protocol: Enum(["HTTP", "HTTPS"], { description: "Protocol." }),
-    url: Type.String({ description: "Address.", maxLength: 2048 }),
-    caBundle: Type.Optional(Type.String({ description: "PEM certificates to trust.", maxLength: 16384 })),
+    protocol: Enum(["HTTP", "HTTPS"], { description: "Protocol of the endpoint." }),
+    url: Type.String({ description: "URL of the endpoint.", maxLength: 2048 }),
+    caBundle: Type.Optional(
+      Type.String({ description: "PEM certificates to trust when connecting to the endpoint.", maxLength: 16384 }),
+    ),
   },
-  { description: "Where the platform reaches a function or session; people use krt, the library or the API server." },
+  {
+    description:
+      "Internal endpoint at which kruntimes components reach a function or session. To connect as a user, use krt, an SDK or the API server.",
+  },
 );
 export type RunEndpoint = Static<typeof RunEndpoint>;
 
 export const RunStatus = Type.Object(
   {
-    phase: Enum(runPhases, { description: "Where the Run is in its life." }),
+    phase: Enum(runPhases, { description: "Current phase of the Run." }),
     observedGeneration: ObservedGeneration(),
-    reason: Type.Optional(Type.String({ description: "One word from the reasons registry.", maxLength: 63 })),
-    message: Type.Optional(Type.String({ description: "A sentence for people.", maxLength: 4096 })),
-    assignedPod: Type.Optional(Type.String({ description: "Pod that it is assigned to.", maxLength: 253 })),
-    assignedPodUID: Type.Optional(Type.String({ description: "UID of that Pod.", maxLength: 64 })),
-    assignmentEpoch: Type.Optional(
-      Type.Integer({ description: "Rises by one with each assignment.", minimum: 0, format: "int64" }),
+    reason: Type.Optional(
+      Type.String({
+        description: "Machine-readable reason for the current state. Run `krt explain REASON` for details.",
+        maxLength: 63,
+      }),
     ),
-    attempt: Type.Optional(Type.Integer({ description: "Rises by one with each claim.", minimum: 0 })),
-    attempts: Type.Optional(AtomicList(RunAttempt, { description: "Attempts that ended, latest last.", maxItems: 10 })),
-    startTime: Type.Optional(Time("Start of the current attempt.")),
-    completionTime: Type.Optional(Time("When the Run ended.")),
-    nextAttemptTime: Type.Optional(Time("The next attempt is not placed before this.")),
-    duration: Type.Optional(Type.String({ description: "Length of the last attempt.", maxLength: 32 })),
+    message: Type.Optional(
+      Type.String({ description: "Human-readable details about the current state.", maxLength: 4096 }),
+    ),
+    assignedPod: Type.Optional(
+      Type.String({ description: "Name of the Pod to which the Run is assigned.", maxLength: 253 }),
+    ),
+    assignedPodUID: Type.Optional(Type.String({ description: "UID of the assigned Pod.", maxLength: 64 })),
+    assignmentEpoch: Type.Optional(
+      Type.Integer({
+        description: "Counter that is incremented each time the Run is assigned to a Pod.",
+        minimum: 0,
+        format: "int64",
+      }),
+    ),
+    attempt: Type.Optional(
+      Type.Integer({
+        description: "Number of the current attempt. It is incremented each time an agent claims the Run.",
+        minimum: 0,
+      }),
+    ),
+    attempts: Type.Optional(
+      AtomicList(RunAttempt, { description: "History of finished attempts, with the most recent last.", maxItems: 10 }),
+    ),
+    startTime: Type.Optional(Time("Time at which the current attempt started.")),
+    completionTime: Type.Optional(Time("Time at which the Run finished.")),
+    nextAttemptTime: Type.Optional(Time("Earliest time at which the next attempt can be scheduled.")),
+    duration: Type.Optional(Type.String({ description: "Duration of the last attempt.", maxLength: 32 })),
     exitCode: Type.Optional(Type.Integer({ description: "Exit code of the program." })),
     outputs: Type.Optional(
       MapOf(Type.String({ maxLength: 8192 }), {
-        description: "Values from KRUNTIME_OUTPUTS of the last attempt, however it ended.",
+        description: "Values that the last attempt wrote to `$KRUNTIME_OUTPUTS`, whether or not it succeeded.",
         maxProperties: 64,
       }),
     ),
-    artifactRefs: Type.Optional(AtomicList(ArtifactRef, { description: "Stored artifacts.", maxItems: 32 })),
+    artifactRefs: Type.Optional(
+      AtomicList(ArtifactRef, { description: "Artifacts that the Run stored.", maxItems: 32 }),
+    ),
     endpoint: Type.Optional(RunEndpoint),
     conditions: Type.Optional(Conditions()),
   },
-  { description: "What became of it.", default: { phase: "Pending" } },
+  { description: "Observed state of the Run.", default: { phase: "Pending" } },
 );
 export type RunStatus = Static<typeof RunStatus>;
 

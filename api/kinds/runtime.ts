@@ -43,7 +43,8 @@ export const workspaceVolumeSources = [
 
 const oneAtMost = workspaceVolumeSources.map((name) => `(has(self.${name}) ? 1 : 0)`).join(" + ");
 
-const volumeSource = (name: string) => Type.Optional(Opaque({ description: `core/v1 VolumeSource ${name}.` }));
+const volumeSource = (name: string) =>
+  Type.Optional(Opaque({ description: `The ${name} field of a core/v1 VolumeSource.` }));
 
 const Workspace = Type.Object(
   Object.fromEntries(workspaceVolumeSources.map((name) => [name, volumeSource(name)])) as Record<
@@ -51,68 +52,87 @@ const Workspace = Type.Object(
     ReturnType<typeof volumeSource>
   >,
   {
-    description: "Volume mounted at /workspace: the members of a core/v1 VolumeSource, at most one; default emptyDir.",
+    description:
+      "Volume to mount at `/workspace`, as a core/v1 VolumeSource. At most one source can be set. Defaults to `emptyDir`.",
     "x-kubernetes-validations": [{ rule: `${oneAtMost} <= 1`, message: "at most one volume source may be set" }],
   },
 );
 
 const ArtifactStore = Type.Object(
   {
-    driver: Enum(["Filesystem", "S3"], { description: "The kind of store." }),
+    driver: Enum(["Filesystem", "S3"], { description: "Type of the artifact store." }),
     filesystem: Type.Optional(
       Type.Object(
-        { volumeClaimName: ObjectName("Claim that holds the artifacts; shared by Runtimes that exchange them.") },
-        { description: "A directory on a volume." },
+        {
+          volumeClaimName: ObjectName(
+            "Name of the PersistentVolumeClaim that holds the artifacts. Runtimes that exchange artifacts must use the same claim.",
+          ),
+        },
+        { description: "Stores artifacts in a directory on a volume." },
       ),
     ),
     s3: Type.Optional(
       Type.Object(
         {
-          bucket: Type.String({ description: "Bucket.", minLength: 1, maxLength: 255, pattern: "^[^/]+$" }),
-          prefix: Type.Optional(Type.String({ description: "Prefix of all keys.", maxLength: 1024 })),
-          region: Type.Optional(Type.String({ description: "Region; default us-east-1.", maxLength: 128 })),
+          bucket: Type.String({ description: "Name of the bucket.", minLength: 1, maxLength: 255, pattern: "^[^/]+$" }),
+          prefix: Type.Optional(Type.String({ description: "Prefix for all object keys.", maxLength: 1024 })),
+          region: Type.Optional(
+            Type.String({ description: "Region of the bucket. Defaults to `us-east-1`.", maxLength: 128 }),
+          ),
           endpoint: Type.Optional(
-            Type.String({ description: "URL of a compatible server; default AWS.", maxLength: 2048 }),
+            Type.String({ description: "URL of an S3-compatible server. Defaults to AWS.", maxLength: 2048 }),
           ),
           forcePathStyle: Type.Optional(
-            Type.Boolean({ description: "Bucket in the path, not in the host name; default true with an endpoint." }),
+            Type.Boolean({
+              description:
+                "If true, the bucket name is sent in the URL path instead of the host name. Defaults to true if `endpoint` is set.",
+            }),
           ),
           credentialsSecretName: Type.Optional(
             ObjectName(
-              "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and perhaps AWS_SESSION_TOKEN; mounted into the agent only. Default: the identity of the Pod.",
+              "Name of a Secret with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, optionally, `AWS_SESSION_TOKEN`. It is mounted only into the agent. If not set, the Pod's identity is used.",
             ),
           ),
           caBundle: Type.Optional(
             Type.String({
-              description: "Authorities of the endpoint, PEM; default the public ones.",
+              description:
+                "PEM certificates of the certificate authorities (CAs) to trust for the endpoint. Defaults to the publicly trusted CAs.",
               maxLength: 32768,
             }),
           ),
           uploadPartSize: Type.Optional(
-            Type.Integer({ description: "Bytes of one part; default 5 MiB.", minimum: 5242880, format: "int64" }),
+            Type.Integer({
+              description: "Size of each part of a multipart upload, in bytes. Defaults to 5 MiB.",
+              minimum: 5242880,
+              format: "int64",
+            }),
           ),
           uploadConcurrency: Type.Optional(
-            Type.Integer({ description: "Parts at a time; default 2.", minimum: 1, maximum: 64 }),
+            Type.Integer({
+              description: "Number of parts to upload at the same time. Defaults to 2.",
+              minimum: 1,
+              maximum: 64,
+            }),
           ),
         },
-        { description: "A bucket." },
+        { description: "Stores artifacts in an S3 bucket." },
       ),
     ),
     logBudgetBytes: Type.Optional(
       Type.Integer({
         description:
-          "Room in the store for the compressed logs of this namespace; beyond it the oldest go. Default 256 MiB; with 0 this Runtime keeps none.",
+          "Maximum number of bytes that the compressed logs of this namespace can use in the store. The oldest logs are deleted when the limit is exceeded. If 0, this Runtime stores no logs. Defaults to 256 MiB.",
         minimum: 0,
         format: "int64",
       }),
     ),
   },
   {
-    description: "Where artifacts are kept. Runtimes that exchange artifacts must name the same store.",
+    description: "Where artifacts are stored. Runtimes that exchange artifacts must use the same store.",
     "x-kubernetes-validations": [
       {
         rule: "self.driver == 'Filesystem' ? (has(self.filesystem) && !has(self.s3)) : (has(self.s3) && !has(self.filesystem))",
-        message: "exactly the member that driver names must be set",
+        message: "exactly one of filesystem and s3 must be set, and it must match driver",
       },
     ],
   },
@@ -121,14 +141,14 @@ export type ArtifactStoreSpec = Static<typeof ArtifactStore>;
 
 const Template = Type.Object(
   {
-    metadata: Type.Optional(Opaque({ description: "Labels and annotations of the Pods." })),
+    metadata: Type.Optional(Opaque({ description: "Labels and annotations for the Pods." })),
     spec: Type.Object(
       {
         containers: Type.Array(
           Type.Object(
             {
               name: Type.String({
-                description: "Container name; the first is `runtime`.",
+                description: "Name of the container. The first container must be named `runtime`.",
                 minLength: 1,
                 maxLength: 63,
               }),
@@ -138,13 +158,20 @@ const Template = Type.Object(
             },
             { "x-kubernetes-preserve-unknown-fields": true },
           ),
-          { description: "Containers; the first is named `runtime`.", minItems: 1, maxItems: 16 },
+          {
+            description: "Containers of the Pod. The first container executes Runs and must be named `runtime`.",
+            minItems: 1,
+            maxItems: 16,
+          },
         ),
       },
-      { description: "core/v1 PodSpec.", "x-kubernetes-preserve-unknown-fields": true },
+      { description: "Specification of the Pods, as a core/v1 PodSpec.", "x-kubernetes-preserve-unknown-fields": true },
     ),
   },
-  { description: "core/v1 PodTemplateSpec of the Pods of the pool.", "x-kubernetes-preserve-unknown-fields": true },
+  {
+    description: "Template for the Runtime's Pods, as a core/v1 PodTemplateSpec.",
+    "x-kubernetes-preserve-unknown-fields": true,
+  },
 );
 
 const NameList = (description: string) =>
@@ -163,16 +190,19 @@ export const RuntimeSpec = Type.Object(
           type: Type.Optional(
             Enum(["Injected", "Custom"], {
               description:
-                "Injected puts our executor into the image; Custom images serve the gRPC contract themselves.",
+                "How Runs are executed. With `Injected`, kruntimes adds its executor to your image. With `Custom`, the image implements the gRPC contract itself.",
               default: "Injected",
             }),
           ),
           interpreter: Type.Optional(
-            Enum(["bash", "python", "node"], { description: "Program for scripts without `#!`; default bash." }),
+            Enum(["bash", "python", "node"], {
+              description: "Interpreter for scripts that have no shebang line. Defaults to `bash`.",
+            }),
           ),
           command: Type.Optional(
             AtomicList(Type.String({ minLength: 1, maxLength: 4096 }), {
-              description: "Instead of interpreter: the path of the script is appended to these arguments.",
+              description:
+                "Command that runs scripts, as an alternative to `interpreter`. The path of the script is appended as the last argument.",
               minItems: 1,
               maxItems: 32,
             }),
@@ -184,39 +214,48 @@ export const RuntimeSpec = Type.Object(
           "x-kubernetes-validations": [
             {
               rule: "!(has(self.interpreter) && has(self.command))",
-              message: "interpreter and command exclude each other",
+              message: "interpreter and command are mutually exclusive",
             },
           ],
         },
       ),
     ),
     replicas: Type.Optional(
-      Type.Integer({ description: "Warm Pods.", minimum: 0, maximum: 1000, default: 1, format: "int32" }),
+      Type.Integer({
+        description: "Number of warm Pods that Runs share.",
+        minimum: 0,
+        maximum: 1000,
+        default: 1,
+        format: "int32",
+      }),
     ),
     isolatedPods: Type.Optional(
       Type.Object(
         {
           warm: Type.Optional(
             Type.Integer({
-              description: "Fresh ones that wait for a Run; default 0: each is started when its Run is there.",
+              description:
+                "Number of unused Pods to keep ready for new Runs. Defaults to 0, which starts each Pod on demand.",
               minimum: 0,
               maximum: 1000,
             }),
           ),
           max: Type.Optional(
             Type.Integer({
-              description: "Fresh and busy ones together; default replicas and twice warm.",
+              description:
+                "Maximum number of isolated Pods, both unused and busy. Defaults to `replicas` plus twice `warm`.",
               minimum: 0,
               maximum: 1000,
             }),
           ),
         },
         {
-          description: "Pods beside the replicas that serve one Run with `isolation: Pod` and are thrown away.",
+          description:
+            "Pods that each serve a single Run with `isolation: Pod` and are then deleted. They are in addition to `replicas`.",
           "x-kubernetes-validations": [
             {
               rule: "!has(self.warm) || !has(self.max) || self.warm <= self.max",
-              message: "warm must not be more than max",
+              message: "warm must not be greater than max",
             },
           ],
         },
@@ -226,10 +265,13 @@ export const RuntimeSpec = Type.Object(
       Type.Object(
         {
           resources: Type.Optional(
-            MapOf(Quantity(), { description: "Logical capacity of each Pod; default `runs: 2`.", maxProperties: 16 }),
+            MapOf(Quantity(), {
+              description: "Logical resources that each Pod offers to Runs. Defaults to `runs: 2`.",
+              maxProperties: 16,
+            }),
           ),
         },
-        { description: "What one Pod can hold." },
+        { description: "How much work each Pod can accept at the same time." },
       ),
     ),
     workspace: Type.Optional(Workspace),
@@ -248,31 +290,39 @@ export const RuntimeSpec = Type.Object(
         { description: "Settings of the ServiceAccount `runtime-NAME`, which the controller creates for the Pods." },
       ),
     ),
-    secrets: Type.Optional(NameList("Secrets that Runs may reference; mounted into the agent only.")),
-    configMaps: Type.Optional(NameList("ConfigMaps that Runs may reference; mounted into the agent only.")),
+    secrets: Type.Optional(
+      NameList("Names of the Secrets that Runs may refer to. They are mounted only into the agent."),
+    ),
+    configMaps: Type.Optional(
+      NameList("Names of the ConfigMaps that Runs may refer to. They are mounted only into the agent."),
+    ),
     drain: Type.Optional(
       Type.Object(
-        { timeout: Type.Optional(Duration("Longest time that a Pod being replaced keeps its work; default 5m.")) },
-        { description: "How Pods are replaced." },
+        {
+          timeout: Type.Optional(
+            Duration("How long a Pod that is being replaced can continue its work. Defaults to 5m."),
+          ),
+        },
+        { description: "How Pods are drained when they are replaced." },
       ),
     ),
   },
-  { description: "A pool of warm Pods." },
+  { description: "Desired state of the pool of warm Pods." },
 );
 export type RuntimeSpec = Static<typeof RuntimeSpec>;
 
 export const RuntimeStatus = Type.Object(
   {
     observedGeneration: ObservedGeneration(),
-    replicas: Type.Optional(Type.Integer({ description: "Pods of the pool." })),
-    readyReplicas: Type.Optional(Type.Integer({ description: "Pods that take Runs." })),
-    activeRuns: Type.Optional(Type.Integer({ description: "Runs on the Pods now." })),
+    replicas: Type.Optional(Type.Integer({ description: "Number of Pods in the pool." })),
+    readyReplicas: Type.Optional(Type.Integer({ description: "Number of Pods that are ready to accept Runs." })),
+    activeRuns: Type.Optional(Type.Integer({ description: "Number of Runs that are currently on the Pods." })),
     selector: Type.Optional(
-      Type.String({ description: "Label selector of the Pods (scale subresource).", maxLength: 1024 }),
+      Type.String({ description: "Label selector for the Pods, used by the scale subresource.", maxLength: 1024 }),
     ),
     conditions: Type.Optional(Conditions()),
   },
-  { description: "State of the pool." },
+  { description: "Observed state of the pool." },
 );
 export type RuntimeStatus = Static<typeof RuntimeStatus>;
 

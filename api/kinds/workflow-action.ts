@@ -10,26 +10,36 @@ export type WorkflowActionVerb = (typeof workflowActionVerbs)[number];
 
 const Selector = () =>
   Type.Optional(
-    Type.String({ description: "Field selector over jobs and steps, e.g. `name=deploy/approve`.", maxLength: 1024 }),
+    Type.String({
+      description: "Field selector that matches jobs and steps, for example `name=deploy/approve`.",
+      maxLength: 1024,
+    }),
   );
 
 export const WorkflowActionSpec = Type.Object(
   {
     workflowRef: Type.Object(
       {
-        name: ObjectName("WorkflowRun of the same namespace."),
-        uid: Type.Optional(Type.String({ description: "Pins the target across reuse of its name.", maxLength: 64 })),
+        name: ObjectName("Name of a WorkflowRun in the same namespace."),
+        uid: Type.Optional(
+          Type.String({
+            description:
+              "UID of the WorkflowRun. If set, the request does not apply to another WorkflowRun with the same name.",
+            maxLength: 64,
+          }),
+        ),
       },
-      { description: "The target." },
+      { description: "The WorkflowRun to act on." },
     ),
     action: Type.String({
-      description: "Suspend, Resume, Stop, Terminate or Retry; others are refused by the controller.",
+      description:
+        "What to do: `Suspend`, `Resume`, `Stop`, `Terminate` or `Retry`. The controller rejects other values.",
       maxLength: 63,
       pattern: "^[A-Za-z]{1,63}$",
       "x-kubernetes-validations": [
         {
           rule: `!(self in [${workflowActionVerbs.map((verb) => `'${verb.toLowerCase()}'`).join(", ")}])`,
-          message: "an action begins with a capital letter: Suspend, Resume, Stop, Terminate or Retry",
+          message: "action must begin with a capital letter: Suspend, Resume, Stop, Terminate or Retry",
         },
       ],
     }),
@@ -38,15 +48,18 @@ export const WorkflowActionSpec = Type.Object(
         {
           nodeFieldSelector: Selector(),
           outputParameters: Type.Optional(
-            MapOf(Type.String({ maxLength: 8192 }), { description: "Values for the gate.", maxProperties: 64 }),
+            MapOf(Type.String({ maxLength: 8192 }), {
+              description: "Values for the outputs of the gate, by name.",
+              maxProperties: 64,
+            }),
           ),
         },
         {
-          description: "Parameters of Resume.",
+          description: "Parameters for the `Resume` action.",
           "x-kubernetes-validations": [
             {
               rule: "!has(self.outputParameters) || has(self.nodeFieldSelector)",
-              message: "outputParameters need nodeFieldSelector",
+              message: "outputParameters requires nodeFieldSelector",
             },
           ],
         },
@@ -55,27 +68,37 @@ export const WorkflowActionSpec = Type.Object(
     stop: Type.Optional(
       Type.Object(
         {
-          message: Type.Optional(Type.String({ description: "Why.", maxLength: 1024 })),
+          message: Type.Optional(
+            Type.String({
+              description: "Human-readable explanation of why the run or gate is stopped.",
+              maxLength: 1024,
+            }),
+          ),
           nodeFieldSelector: Selector(),
         },
-        { description: "Parameters of Stop." },
+        { description: "Parameters for the `Stop` action." },
       ),
     ),
     retry: Type.Optional(
       Type.Object(
         {
           nodeFieldSelector: Selector(),
-          restartSuccessful: Type.Optional(Type.Boolean({ description: "Also restart jobs that succeeded." })),
+          restartSuccessful: Type.Optional(
+            Type.Boolean({ description: "If true, also restarts the selected jobs that succeeded." }),
+          ),
           inputs: Type.Optional(
-            Opaque({ description: "Inputs that get another value from now on, by name.", maxProperties: 64 }),
+            Opaque({
+              description: "New values for inputs, by name. They apply to this attempt and to later attempts.",
+              maxProperties: 64,
+            }),
           ),
         },
         {
-          description: "Parameters of Retry.",
+          description: "Parameters for the `Retry` action.",
           "x-kubernetes-validations": [
             {
               rule: "!has(self.restartSuccessful) || !self.restartSuccessful || has(self.nodeFieldSelector)",
-              message: "restartSuccessful needs nodeFieldSelector",
+              message: "restartSuccessful requires nodeFieldSelector",
             },
           ],
         },
@@ -87,11 +110,19 @@ export const WorkflowActionSpec = Type.Object(
     "x-kubernetes-validations": [
       {
         rule: "!has(self.resume) || self.action == 'Resume'",
-        message: "resume needs action Resume",
+        message: "resume is only valid when action is Resume",
         fieldPath: ".resume",
       },
-      { rule: "!has(self.stop) || self.action == 'Stop'", message: "stop needs action Stop", fieldPath: ".stop" },
-      { rule: "!has(self.retry) || self.action == 'Retry'", message: "retry needs action Retry", fieldPath: ".retry" },
+      {
+        rule: "!has(self.stop) || self.action == 'Stop'",
+        message: "stop is only valid when action is Stop",
+        fieldPath: ".stop",
+      },
+      {
+        rule: "!has(self.retry) || self.action == 'Retry'",
+        message: "retry is only valid when action is Retry",
+        fieldPath: ".retry",
+      },
       ...immutable("workflowRef", "action", "resume", "stop", "retry"),
     ],
   },
@@ -100,24 +131,31 @@ export type WorkflowActionSpec = Static<typeof WorkflowActionSpec>;
 
 export const WorkflowActionStatus = Type.Object(
   {
-    phase: Enum(workflowActionPhases, { description: "Outcome." }),
+    phase: Enum(workflowActionPhases, { description: "Current phase of the WorkflowAction." }),
     observedGeneration: ObservedGeneration(),
-    reason: Type.Optional(Type.String({ description: "One word from the reasons registry.", maxLength: 63 })),
-    message: Type.Optional(Type.String({ description: "A sentence for people.", maxLength: 4096 })),
+    reason: Type.Optional(
+      Type.String({
+        description: "Machine-readable reason for the current state. Run `krt explain REASON` for details.",
+        maxLength: 63,
+      }),
+    ),
+    message: Type.Optional(
+      Type.String({ description: "Human-readable details about the current state.", maxLength: 4096 }),
+    ),
     causes: Causes(),
-    completionTime: Type.Optional(Time("When it ended.")),
+    completionTime: Type.Optional(Time("Time at which the request was applied or rejected.")),
     resultingWorkflow: Type.Optional(
       Type.Object(
         {
-          name: ObjectName("Name."),
-          uid: Type.Optional(Type.String({ description: "UID.", maxLength: 64 })),
+          name: ObjectName("Name of the WorkflowRun."),
+          uid: Type.Optional(Type.String({ description: "UID of the WorkflowRun.", maxLength: 64 })),
         },
-        { description: "Reserved: the object that a Retry re-created." },
+        { description: "Reserved for future use. Refers to the WorkflowRun that a Retry recreated." },
       ),
     ),
     conditions: Type.Optional(Conditions()),
   },
-  { description: "What became of it.", default: { phase: "Pending" } },
+  { description: "Observed state of the WorkflowAction.", default: { phase: "Pending" } },
 );
 export type WorkflowActionStatus = Static<typeof WorkflowActionStatus>;
 

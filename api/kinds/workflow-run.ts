@@ -14,63 +14,56 @@ import {
   Opaque,
   Time,
 } from "../schema.ts";
-import { workflowRunPhases } from "../workflow-phases.ts";
+import { jobPhases, stepPhases, workflowRunPhases } from "../workflow-phases.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
 import { Jobs } from "./job.ts";
 
-export type WorkflowRunPhase = (typeof workflowRunPhases)[number];
-
-export const jobPhases = [
-  "Waiting",
-  "Queued",
-  "Running",
-  "Suspended",
-  "Stopping",
-  "Succeeded",
-  "Failed",
-  "Cancelled",
-  "Skipped",
-] as const;
-export type JobPhase = (typeof jobPhases)[number];
-
-export const stepPhases = [
-  "Waiting",
-  "Running",
-  "Suspended",
-  "Stopping",
-  "Succeeded",
-  "Failed",
-  "Cancelled",
-  "Skipped",
-] as const;
-export type StepPhase = (typeof stepPhases)[number];
+export type { JobPhase, StepPhase, WorkflowRunPhase } from "../workflow-phases.ts";
+export { jobPhases, stepPhases };
 
 export const WorkflowRunSpec = Type.Object(
   {
     workflowRef: Type.Optional(
-      Type.Object({ name: ObjectName("Workflow of the same namespace.") }, { description: "The Workflow to run." }),
+      Type.Object(
+        { name: ObjectName("Name of a Workflow in the same namespace.") },
+        { description: "The Workflow to run." },
+      ),
     ),
-    inputs: Type.Optional(Opaque({ description: "Inputs of the Workflow by name.", maxProperties: 64 })),
-    jobs: Type.Optional(Jobs("Jobs by id, instead of workflowRef.")),
-    parallelism: Type.Optional(Type.Integer({ description: "Jobs at a time.", minimum: 1, maximum: 256 })),
-    timeout: Type.Optional(Duration("Longest time of the whole run.")),
+    inputs: Type.Optional(Opaque({ description: "Values for the Workflow's inputs, by name.", maxProperties: 64 })),
+    jobs: Type.Optional(Jobs("Jobs to run, by ID. This is an alternative to `workflowRef`.")),
+    parallelism: Type.Optional(
+      Type.Integer({ description: "Maximum number of jobs that run at the same time.", minimum: 1, maximum: 256 }),
+    ),
+    timeout: Type.Optional(Duration("Maximum duration of the whole run.")),
     ttlSecondsAfterFinished: Type.Optional(
-      Type.Integer({ description: "Deleted this long after its end; absent means kept.", minimum: 0, format: "int32" }),
+      Type.Integer({
+        description:
+          "Number of seconds after the WorkflowRun finishes before it is deleted. If not set, the WorkflowRun is kept.",
+        minimum: 0,
+        format: "int32",
+      }),
     ),
     suspend: Type.Optional(
       Type.Boolean({
-        description: "Start suspended. To change it later is deprecated: create a WorkflowAction instead.",
+        description:
+          "If true, the run starts suspended. Changing this field later is deprecated. Create a WorkflowAction instead.",
       }),
     ),
     shutdown: Type.Optional(
-      Enum(["Stop", "Terminate"], { description: "Deprecated: create a WorkflowAction instead." }),
+      Enum(["Stop", "Terminate"], {
+        description: "Stops or terminates the run. Deprecated: create a WorkflowAction instead.",
+      }),
     ),
   },
   {
-    description: "One execution of a Workflow.",
+    description: "Specification of one execution of a workflow.",
     "x-kubernetes-validations": [
       { rule: "has(self.workflowRef) != has(self.jobs)", message: "exactly one of workflowRef and jobs must be set" },
-      { rule: "!has(self.inputs) || has(self.workflowRef)", message: "inputs need workflowRef", fieldPath: ".inputs" },
+      {
+        rule: "!has(self.inputs) || has(self.workflowRef)",
+        message: "inputs requires workflowRef",
+        fieldPath: ".inputs",
+      },
       ...immutable("workflowRef", "inputs", "jobs", "parallelism", "timeout"),
     ],
   },
@@ -80,40 +73,58 @@ export type WorkflowRunSpec = Static<typeof WorkflowRunSpec>;
 const Values = (description: string) =>
   Type.Optional(MapOf(Type.String({ maxLength: 8192 }), { description, maxProperties: 64 }));
 
-const reason = () => Type.Optional(Type.String({ description: "One word from the reasons registry.", maxLength: 63 }));
-const message = () => Type.Optional(Type.String({ description: "A sentence for people.", maxLength: 4096 }));
+const reason = () =>
+  Type.Optional(
+    Type.String({
+      description: "Machine-readable reason for the current state. Run `krt explain REASON` for details.",
+      maxLength: 63,
+    }),
+  );
+const message = () =>
+  Type.Optional(Type.String({ description: "Human-readable details about the current state.", maxLength: 4096 }));
 
 /** A failure that `continue-on-error` makes none for what is around it: the phase is GitHub's outcome, with this mark its conclusion. */
 const continued = (what: string, group: string) =>
-  Type.Optional(Type.Boolean({ description: `The ${what} failed, and that is no failure of the ${group}.` }));
+  Type.Optional(
+    Type.Boolean({
+      description: `True if the ${what} failed, but continue-on-error prevents it from failing the ${group}.`,
+    }),
+  );
 
 const nestedStep = {
   name: Type.String({ description: "Name of the step.", maxLength: 63 }),
-  phase: Enum(stepPhases, { description: "Where the step is." }),
-  attempt: Type.Optional(Type.Integer({ description: "Attempt of its Run, from 1.", minimum: 1 })),
+  phase: Enum(stepPhases, { description: "Current phase of the step." }),
+  attempt: Type.Optional(Type.Integer({ description: "Attempt number of the step's Run, starting at 1.", minimum: 1 })),
   collision: Type.Optional(
-    Type.Integer({ description: "Names tried that belonged to somebody else.", minimum: 0, maximum: 100 }),
+    Type.Integer({
+      description: "Number of names that were tried for the step's Run and were already taken.",
+      minimum: 0,
+      maximum: 100,
+    }),
   ),
-  runName: Type.Optional(Type.String({ description: "Its child Run.", maxLength: 253 })),
+  runName: Type.Optional(Type.String({ description: "Name of the step's Run.", maxLength: 253 })),
   exitCode: Type.Optional(Type.Integer({ description: "Exit code of the program." })),
   continued: continued("step", "job"),
-  outputs: Values("Values from KRUNTIME_OUTPUTS, however it ended."),
+  outputs: Values("Values that the step wrote to `$KRUNTIME_OUTPUTS`, whether or not it succeeded."),
   reason: reason(),
   message: message(),
-  startTime: Type.Optional(Time("Its start.")),
-  completionTime: Type.Optional(Time("Its end.")),
+  startTime: Type.Optional(Time("Time at which the step started.")),
+  completionTime: Type.Optional(Time("Time at which the step finished.")),
 };
 
 export const StepStatus = Type.Object({
   ...nestedStep,
   gate: Type.Optional(
     Type.Object(
-      { deadline: Type.Optional(Time("When it resumes by itself.")) },
-      { description: "Of a gate: until when it waits." },
+      { deadline: Type.Optional(Time("Time at which the gate resumes automatically.")) },
+      { description: "State of the gate, if the step is a gate." },
     ),
   ),
   steps: Type.Optional(
-    ListMap(Type.Object(nestedStep), ["name"], { description: "Steps of the Action used.", maxItems: 128 }),
+    ListMap(Type.Object(nestedStep), ["name"], {
+      description: "Status of each step of the Action that this step uses.",
+      maxItems: 128,
+    }),
   ),
 });
 export type StepStatus = Static<typeof StepStatus>;
@@ -122,20 +133,23 @@ export type StepStatus = Static<typeof StepStatus>;
 export const maxJobAttempts = 10;
 
 const JobAttempt = Type.Object({
-  number: Type.Integer({ description: "Attempt number, from 1." }),
-  phase: Enum(jobPhases, { description: "How it ended." }),
+  number: Type.Integer({ description: "Number of the attempt, starting at 1." }),
+  phase: Enum(jobPhases, { description: "Phase in which the attempt ended." }),
   reason: reason(),
-  startTime: Type.Optional(Time("Its start.")),
-  completionTime: Type.Optional(Time("Its end.")),
+  startTime: Type.Optional(Time("Time at which the attempt started.")),
+  completionTime: Type.Optional(Time("Time at which the attempt ended.")),
 });
 
 /** Instances of a matrix that are remembered after they left it; as many as a matrix can have. */
 export const maxFormerInstances = 256;
 
 const FormerInstance = Type.Object({
-  id: Type.String({ description: "Its id in `status.jobs` then; its Runs have it as a label.", maxLength: 63 }),
-  matrix: Opaque({ description: "Its values of the matrix." }),
-  attempts: AtomicList(JobAttempt, { description: "Its latest attempts.", maxItems: maxJobAttempts }),
+  id: Type.String({
+    description: "ID that the instance had in `status.jobs`. Its Runs have this ID as a label.",
+    maxLength: 63,
+  }),
+  matrix: Opaque({ description: "Matrix values of the instance." }),
+  attempts: AtomicList(JobAttempt, { description: "Most recent attempts of the instance.", maxItems: maxJobAttempts }),
 });
 export type FormerInstance = Static<typeof FormerInstance>;
 export type JobAttempt = Static<typeof JobAttempt>;
@@ -144,37 +158,51 @@ export type JobAttempt = Static<typeof JobAttempt>;
 export const maxJobArtifacts = 64;
 
 export const JobStatus = Type.Object({
-  phase: Enum(jobPhases, { description: "Where the job is." }),
+  phase: Enum(jobPhases, { description: "Current phase of the job." }),
   reason: reason(),
   message: message(),
-  attempt: Type.Optional(Type.Integer({ description: "Attempt of the job, from 1.", minimum: 1 })),
+  attempt: Type.Optional(
+    Type.Integer({ description: "Number of the job's current attempt, starting at 1.", minimum: 1 }),
+  ),
   attempts: Type.Optional(
     AtomicList(JobAttempt, {
-      description: "The latest attempts that were followed by another one.",
+      description: "History of the job's most recent attempts, excluding the current attempt.",
       maxItems: maxJobAttempts,
     }),
   ),
   opened: Type.Optional(
     Type.Object(
       {
-        runAttempt: Type.Integer({ description: "Attempt of the run.", minimum: 1 }),
-        attempt: Type.Integer({ description: "First attempt of the job in it.", minimum: 1 }),
+        runAttempt: Type.Integer({
+          description: "Attempt number of the WorkflowRun that the Retry started.",
+          minimum: 1,
+        }),
+        attempt: Type.Integer({ description: "Number of the job's first attempt after the Retry.", minimum: 1 }),
       },
-      { description: "By the last Retry of the run that concerned the job; `retry` of the job counts from there." },
+      {
+        description:
+          "The most recent Retry of the WorkflowRun that restarted this job. The job's `retry` limit counts attempts from that point.",
+      },
     ),
   ),
-  nextAttemptTime: Type.Optional(Time("Not started before.")),
+  nextAttemptTime: Type.Optional(Time("Earliest time at which the next attempt can start.")),
   collision: Type.Optional(
-    Type.Integer({ description: "Workspace names tried that belonged to somebody else.", minimum: 0, maximum: 100 }),
+    Type.Integer({
+      description: "Number of names that were tried for the job's workspace and were already taken.",
+      minimum: 0,
+      maximum: 100,
+    }),
   ),
-  startTime: Type.Optional(Time("Its start.")),
-  stopTime: Type.Optional(Time("When it was asked to end; steps that clean up have five minutes from then.")),
-  completionTime: Type.Optional(Time("Its end.")),
+  startTime: Type.Optional(Time("Time at which the job started.")),
+  stopTime: Type.Optional(
+    Time("Time at which the job was asked to stop. Cleanup steps have five minutes from this time."),
+  ),
+  completionTime: Type.Optional(Time("Time at which the job finished.")),
   continued: continued("job", "run"),
-  outputs: Values("Values for other jobs."),
+  outputs: Values("Outputs of the job, which other jobs can read."),
   instances: Type.Optional(
     Type.Integer({
-      description: "Of a job with a matrix: its instances are the jobs JOB.0, JOB.1 and so on.",
+      description: "Number of instances of a matrix job. They appear in `status.jobs` as JOB.0, JOB.1 and so on.",
       minimum: 1,
       maximum: 256,
     }),
@@ -182,23 +210,38 @@ export const JobStatus = Type.Object({
   former: Type.Optional(
     AtomicList(FormerInstance, {
       description:
-        "Of a job with a matrix: instances of earlier attempts of the run that its matrix does not have now.",
+        "Instances of a matrix job that ran in earlier attempts of the WorkflowRun and are no longer in the matrix.",
       maxItems: maxFormerInstances,
     }),
   ),
-  matrix: Type.Optional(Opaque({ description: "Of an instance: its values of the matrix." })),
-  workflowRunName: Type.Optional(Type.String({ description: "Child WorkflowRun of a `uses` job.", maxLength: 63 })),
-  artifacts: Type.Optional(MapOf(ArtifactRef, { description: "Artifacts by name.", maxProperties: maxJobArtifacts })),
-  steps: Type.Optional(ListMap(StepStatus, ["name"], { description: "Steps.", maxItems: 128 })),
+  matrix: Type.Optional(Opaque({ description: "Matrix values, if the job is an instance of a matrix job." })),
+  workflowRunName: Type.Optional(
+    Type.String({ description: "Name of the child WorkflowRun, if the job has `uses`.", maxLength: 63 }),
+  ),
+  artifacts: Type.Optional(
+    MapOf(ArtifactRef, { description: "Artifacts that the job produced, by name.", maxProperties: maxJobArtifacts }),
+  ),
+  steps: Type.Optional(
+    ListMap(StepStatus, ["name"], { description: "Status of each step of the job.", maxItems: 128 }),
+  ),
 });
 export type JobStatus = Static<typeof JobStatus>;
 
 export const ConcurrencyStatus = Type.Object({
-  phase: Enum(["Pending", "InProgress", "Cancelling", "Cancelled"], { description: "Where it is in its group." }),
-  job: Type.Optional(Type.String({ description: "The job; absent for the run as a whole.", maxLength: 72 })),
-  group: Type.String({ description: "Name of the group in the namespace, in lower case.", maxLength: 256 }),
-  cancelInProgress: Type.Optional(Type.Boolean({ description: "What is in progress before it has to end." })),
-  joinTime: Time("When it asked for its turn."),
+  phase: Enum(["Pending", "InProgress", "Cancelling", "Cancelled"], {
+    description: "Phase of the run or job in its concurrency group.",
+  }),
+  job: Type.Optional(
+    Type.String({ description: "ID of the job. Not set if the entry is for the whole run.", maxLength: 72 }),
+  ),
+  group: Type.String({
+    description: "Name of the concurrency group, in lowercase. Groups are scoped to the namespace.",
+    maxLength: 256,
+  }),
+  cancelInProgress: Type.Optional(
+    Type.Boolean({ description: "If true, the run or job that is already in progress in the group is cancelled." }),
+  ),
+  joinTime: Time("Time at which the run or job joined the group."),
   message: message(),
 });
 export type ConcurrencyStatus = Static<typeof ConcurrencyStatus>;
@@ -208,42 +251,57 @@ export const maxAppliedActions = 32;
 
 export const WorkflowRunStatus = Type.Object(
   {
-    phase: Enum(workflowRunPhases, { description: "Where the run is." }),
+    phase: Enum(workflowRunPhases, { description: "Current phase of the WorkflowRun." }),
     observedGeneration: ObservedGeneration(),
     reason: reason(),
     message: message(),
-    displayName: Type.Optional(Type.String({ description: "`run-name` or `name` of the Workflow.", maxLength: 256 })),
+    displayName: Type.Optional(
+      Type.String({
+        description: "Display name of the run, taken from the Workflow's `run-name` or `name`.",
+        maxLength: 256,
+      }),
+    ),
     concurrency: Type.Optional(
       AtomicList(ConcurrencyStatus, {
-        description: "The run and its jobs, while they are in a concurrency group.",
+        description: "Concurrency groups that the run and its jobs currently belong to.",
         maxItems: 321,
       }),
     ),
-    suspended: Type.Optional(Type.Boolean({ description: "Nothing new is started." })),
-    attempt: Type.Optional(Type.Integer({ description: "Rises by one with each Retry.", minimum: 1 })),
-    inputs: Type.Optional(
-      Opaque({ description: "Inputs instead of spec.inputs, since a Retry that gave others.", maxProperties: 64 }),
+    suspended: Type.Optional(
+      Type.Boolean({ description: "True if the run is suspended, so that nothing new starts." }),
     ),
-    shutdown: Type.Optional(Enum(["Stop", "Terminate"], { description: "How it was asked to end." })),
-    observedSpecSuspend: Type.Optional(Type.Boolean({ description: "spec.suspend as last honoured." })),
+    attempt: Type.Optional(
+      Type.Integer({ description: "Number of the current attempt. Each Retry increments it.", minimum: 1 }),
+    ),
+    inputs: Type.Optional(
+      Opaque({
+        description: "Inputs that are used instead of `spec.inputs`, after a Retry changed them.",
+        maxProperties: 64,
+      }),
+    ),
+    shutdown: Type.Optional(Enum(["Stop", "Terminate"], { description: "How the run was asked to shut down." })),
+    observedSpecSuspend: Type.Optional(
+      Type.Boolean({ description: "Value of `spec.suspend` that the controller last applied." }),
+    ),
     observedSpecShutdown: Type.Optional(
-      Enum(["Stop", "Terminate"], { description: "spec.shutdown as last honoured." }),
+      Enum(["Stop", "Terminate"], { description: "Value of `spec.shutdown` that the controller last applied." }),
     ),
     appliedActions: Type.Optional(
       ListMap(
         Type.Object({
           uid: Type.String({ description: "UID of the WorkflowAction.", maxLength: 64 }),
           name: ObjectName("Name of the WorkflowAction."),
-          action: Type.String({ description: "What it asked for.", maxLength: 63 }),
-          at: Time("When it was applied."),
-          outcome: Enum(["Succeeded", "Failed"], { description: "How it ended." }),
+          action: Type.String({ description: "Action that was requested.", maxLength: 63 }),
+          at: Time("Time at which the WorkflowAction was processed."),
+          outcome: Enum(["Succeeded", "Failed"], { description: "Outcome of the WorkflowAction." }),
           reason: reason(),
           message: message(),
           causes: Causes(),
         }),
         ["uid"],
         {
-          description: "Write-ahead record of actions whose own status may not be written yet.",
+          description:
+            "Write-ahead record of the WorkflowActions that have been processed, but whose status may not have been written yet.",
           maxItems: maxAppliedActions,
         },
       ),
@@ -251,17 +309,22 @@ export const WorkflowRunStatus = Type.Object(
     snapshotRef: Type.Optional(
       Type.Object(
         { name: ObjectName("Name of the ControllerRevision.") },
-        { description: "Frozen copy of the templates used." },
+        { description: "Snapshot of the Workflows and Actions that the run uses." },
       ),
     ),
-    startTime: Type.Optional(Time("When it left Pending.")),
-    completionTime: Type.Optional(Time("When it ended.")),
-    progress: Type.Optional(Type.String({ description: "Jobs ended of all jobs, e.g. 3/5.", maxLength: 16 })),
+    startTime: Type.Optional(Time("Time at which the run left the `Pending` phase.")),
+    completionTime: Type.Optional(Time("Time at which the run finished.")),
+    progress: Type.Optional(
+      Type.String({
+        description: "Number of finished jobs and total number of jobs, for example `3/5`.",
+        maxLength: 16,
+      }),
+    ),
     outputs: Values("Outputs of the Workflow."),
-    jobs: Type.Optional(MapOf(JobStatus, { description: "Jobs by id.", maxProperties: 320 })),
+    jobs: Type.Optional(MapOf(JobStatus, { description: "Status of each job, by ID.", maxProperties: 320 })),
     conditions: Type.Optional(Conditions()),
   },
-  { description: "What became of it.", default: { phase: "Pending" } },
+  { description: "Observed state of the WorkflowRun.", default: { phase: "Pending" } },
 );
 export type WorkflowRunStatus = Static<typeof WorkflowRunStatus>;
 export type AppliedAction = NonNullable<WorkflowRunStatus["appliedActions"]>[number];

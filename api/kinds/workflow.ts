@@ -8,17 +8,30 @@ export const WorkflowSpec = Type.Object(
     inputs: Inputs(),
     outputs: Outputs(),
     env: Env(),
-    jobs: Jobs("Jobs by id."),
+    jobs: Jobs("Jobs of the Workflow, by ID."),
     on: Type.Optional(
-      AnyValue({ description: "`schedule`, and the inputs of `workflow_dispatch` and `workflow_call`." }),
+      AnyValue({
+        description:
+          "Triggers of the Workflow. kruntimes reads `schedule`, and the inputs of `workflow_dispatch` and `workflow_call`.",
+      }),
     ),
-    true: Type.Optional(AnyValue({ description: "The key `on` as YAML 1.1 reads it, and with it kubectl." })),
+    true: Type.Optional(
+      AnyValue({
+        description: "Alias for `on`. YAML 1.1 parsers, including kubectl, read an unquoted `on` key as `true`.",
+      }),
+    ),
     name: Type.Optional(
-      Type.String({ description: "What its runs are shown as, without `run-name`.", maxLength: 256 }),
+      Type.String({
+        description: "Display name for runs of this Workflow. Used if `run-name` is not set.",
+        maxLength: 256,
+      }),
     ),
     description: foreign(),
     "run-name": Type.Optional(
-      Type.String({ description: "What a run is shown as; may have expressions.", maxLength: 1024 }),
+      Type.String({
+        description: "Display name for each run of this Workflow. Can contain expressions.",
+        maxLength: 1024,
+      }),
     ),
     permissions: foreign(),
     concurrency: Concurrency(),
@@ -33,14 +46,18 @@ export const ActionSpec = Type.Object(
     inputs: Inputs(),
     outputs: Outputs(),
     env: Env(),
-    steps: AtomicList(StepSpec, { description: "Steps; each has `run`.", minItems: 1, maxItems: 128 }),
+    steps: AtomicList(StepSpec, {
+      description: "Steps of the Action. Each step must have `run`.",
+      minItems: 1,
+      maxItems: 128,
+    }),
     runs: foreign(),
     name: foreign(),
     author: foreign(),
     description: foreign(),
     branding: foreign(),
   },
-  { description: "Steps that jobs use by name." },
+  { description: "Reusable steps that a job can run with `uses`." },
 );
 export type ActionSpec = Static<typeof ActionSpec>;
 
@@ -55,7 +72,7 @@ export const WorkflowStatus = Type.Object(
   {
     observedGeneration: ObservedGeneration(),
     jobs: Type.Optional(Type.Integer({ description: "Number of jobs.", minimum: 0 })),
-    lastScheduleTime: Type.Optional(Time("The last time of `on.schedule` for which a run was started.")),
+    lastScheduleTime: Type.Optional(Time("Most recent time in `on.schedule` for which a run was started.")),
     schedules: Type.Optional(
       AtomicList(ObservedSchedule, {
         description: "The entries of `on.schedule` that the controller has observed.",
@@ -64,7 +81,7 @@ export const WorkflowStatus = Type.Object(
     ),
     conditions: Type.Optional(Conditions()),
   },
-  { description: "Whether it compiles." },
+  { description: "Observed state of the Workflow, including whether it is valid." },
 );
 export type WorkflowStatus = Static<typeof WorkflowStatus>;
 
@@ -74,7 +91,7 @@ export const ActionStatus = Type.Object(
     steps: Type.Optional(Type.Integer({ description: "Number of steps.", minimum: 0 })),
     conditions: Type.Optional(Conditions()),
   },
-  { description: "Whether it compiles." },
+  { description: "Observed state of the Action, including whether it is valid." },
 );
 export type ActionStatus = Static<typeof ActionStatus>;
 

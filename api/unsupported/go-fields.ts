@@ -12,7 +12,7 @@ const entry = (kind: Kind, path: string, advice: string): Unsupported => ({
   advice,
 });
 
-const stepArgs = "Write the arguments into run, or pass them in env.";
+const stepArgs = "Put the arguments in the run script, or pass them in env.";
 
 /** The CRDs declare these fields, so that kubectl shows the webhook's advice instead of "unknown field". */
 export const goEntries: readonly Unsupported[] = [
@@ -24,7 +24,7 @@ export const goEntries: readonly Unsupported[] = [
   entry(
     "Runtime",
     "daemonImage",
-    "Remove it. The agent uses the image of the installation, which the Helm value image sets.",
+    "Remove it. The agent uses the kruntimes image, which you set with the Helm value image.",
   ),
   ...["configMap", "secret", "projected", "downwardAPI", "image"].map((source) =>
     entry(
@@ -75,7 +75,10 @@ export function withGoFields(kind: string, spec: Structural): Structural {
 
 function withField(node: Structural | undefined, [name, ...rest]: readonly string[]): Structural {
   if (name === undefined)
-    return { description: "Not supported; refused at creation.", "x-kubernetes-preserve-unknown-fields": true };
+    return {
+      description: "Not supported. An object that sets this field is rejected.",
+      "x-kubernetes-preserve-unknown-fields": true,
+    };
   if (name !== "*")
     return { ...node, properties: { ...node?.properties, [name]: withField(node?.properties?.[name], rest) } };
   const key = node?.items === undefined ? "additionalProperties" : "items";

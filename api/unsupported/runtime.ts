@@ -9,5 +9,5 @@ const runtime = (path: string, advice: string, when?: Unsupported["when"]): Unsu
 });
 
 export const runtimeEntries: readonly Unsupported[] = [
-  runtime("server.type", "Use Injected, which works in any image.", (value) => value === "Custom"),
+  runtime("server.type", "Use Injected, which works with any image.", (value) => value === "Custom"),
 ];

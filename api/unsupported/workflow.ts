@@ -7,22 +7,22 @@ type Advice = Readonly<Record<string, string>>;
 const entries = (kind: Kind, prefix: string, message: string, advice: Advice): Unsupported[] =>
   Object.entries(advice).map(([field, text]) => ({ kind, path: `${prefix}.${field}`, message, advice: text }));
 
-const permissions = "Leave it out: a Run holds no identity that could have permissions.";
+const permissions = "Remove it. A Run has no identity to grant permissions to.";
 
 /** Keys of GitHub Actions that have another form here. */
 const jobForeign: Advice = {
-  snapshot: "Build an image of your own and name it in the template of a Runtime.",
+  snapshot: "Build a custom image and use it in the template of a Runtime.",
   permissions,
-  environment: "Leave it out; for an approval write a step with suspend.",
-  secrets: "Leave it out: a Workflow that a job uses has all secrets.",
+  environment: "Remove it. To require an approval, add a step with suspend.",
+  secrets: "Remove it. A reusable Workflow already has access to all secrets.",
 };
 
-const workflowForeign: Advice = { description: "Use an annotation, or a comment.", permissions };
+const workflowForeign: Advice = { description: "Use an annotation or a comment instead.", permissions };
 
 const jobEntries = (kind: Kind): Unsupported[] => entries(kind, "spec.jobs.*", never, jobForeign);
 
 const inputEntries = (kind: Kind): Unsupported[] =>
-  entries(kind, "spec.inputs.*", never, { deprecationMessage: "Say it in description." });
+  entries(kind, "spec.inputs.*", never, { deprecationMessage: "Put the message in description instead." });
 
 export const workflowEntries: readonly Unsupported[] = [
   ...entries("Workflow", "spec", never, workflowForeign),
@@ -34,17 +34,17 @@ export const workflowRunEntries: readonly Unsupported[] = [...jobEntries("Workfl
 
 export const actionEntries: readonly Unsupported[] = [
   ...entries("Action", "spec", never, {
-    runs: "Write the steps into spec.steps.",
+    runs: "Put the steps in spec.steps instead.",
     name: "Use metadata.name.",
-    author: "Use an annotation, or a comment.",
-    description: "Use an annotation, or a comment.",
-    branding: "Leave it out.",
+    author: "Use an annotation or a comment instead.",
+    description: "Use an annotation or a comment instead.",
+    branding: "Remove it.",
   }),
   ...inputEntries("Action"),
   ...entries("Action", "spec.steps.*", never, {
-    uses: "An Action does not use others; write their steps here, each with run.",
-    with: "Write the values into the run text.",
-    suspend: "A gate stands in a job, not in an Action.",
-    artifacts: "Name the artifacts in the step of the job that uses the Action.",
+    uses: "An Action cannot use another Action. Copy its steps here as run steps.",
+    with: "Put the values in the run script instead.",
+    suspend: "An Action cannot contain a gate. Move the gate to the job.",
+    artifacts: "List the artifacts on the job's step that uses the Action.",
   }),
 ];

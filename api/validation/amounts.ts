@@ -12,16 +12,24 @@ export function checkAmounts(
     const field = fieldPath(...path, name);
     if (!qualifiedName.test(name)) {
       return [
-        invalid(field, `"${name}" cannot be the name of a resource`, "Use letters, digits, -, _ and . as in gpu."),
+        invalid(
+          field,
+          `"${name}" is not a valid resource name`,
+          "Use only letters, digits, hyphens, underscores and dots, for example gpu.",
+        ),
       ];
     }
     const value = wholeNumber(amount);
     if (value === undefined) {
       return [
-        invalid(field, `${amount} is no whole number of 0 or more`, "Logical capacity is counted: write 1, 2, 3."),
+        invalid(
+          field,
+          `${amount} is not a non-negative integer`,
+          "Logical capacity is counted in whole units, such as 1, 2 or 3.",
+        ),
       ];
     }
     if (name !== "runs" || value >= 1) return [];
-    return [invalid(field, "every Run takes at least one place", "Write 1 or more, or leave runs out.")];
+    return [invalid(field, "runs must be at least 1", "Specify 1 or more, or omit runs.")];
   });
 }

@@ -19,9 +19,11 @@ export function checkDuration(
   if (text === undefined) return [];
   const ms = parseDuration(text);
   if (ms === undefined) {
-    return [invalid(path, `"${text}" is no duration`, "Write a number with a unit: 250ms, 90s, 5m, 1h30m.")];
+    return [
+      invalid(path, `"${text}" is not a valid duration`, "Use a number with a unit, such as 250ms, 90s, 5m or 1h30m."),
+    ];
   }
   if (ms >= minMs && ms <= maxMs) return [];
   const bounds = `${formatDuration(minMs)} to ${formatDuration(maxMs)}`;
-  return [invalid(path, `${text} is not within ${bounds}`, `Write a duration of ${bounds}.`)];
+  return [invalid(path, `${text} is outside the range ${bounds}`, `Use a duration from ${bounds}.`)];
 }

@@ -22,7 +22,7 @@ function checkTerm(path: string, { labelSelector }: RunAffinityTerm): FieldError
   const at = `${path}.labelSelector`;
   const { matchLabels = {}, matchExpressions = [] } = labelSelector;
   if (Object.keys(matchLabels).length === 0 && matchExpressions.length === 0) {
-    return [required(at, "the selector is empty", "Name at least one label in matchLabels or matchExpressions.")];
+    return [required(at, "the selector is empty", "Specify at least one label in matchLabels or matchExpressions.")];
   }
   return [
     ...Object.entries(matchLabels).flatMap(([key, value]) => [
@@ -39,10 +39,14 @@ function checkExpression(path: string, { key, operator, values = [] }: Expressio
   const errors = checkKey(`${path}.key`, key);
   const takesValues = operator === "In" || operator === "NotIn";
   if (takesValues && values.length === 0) {
-    errors.push(required(`${path}.values`, `${operator} needs values`, "List at least one value, or use Exists."));
+    errors.push(
+      required(`${path}.values`, `the operator ${operator} requires values`, "List at least one value, or use Exists."),
+    );
   }
   if (!takesValues && values.length > 0) {
-    errors.push(invalid(`${path}.values`, `${operator} takes no values`, "Leave values out, or use In."));
+    errors.push(
+      invalid(`${path}.values`, `the operator ${operator} does not accept values`, "Remove values, or use In."),
+    );
   }
   return [...errors, ...values.flatMap((value, index) => checkValue(`${path}.values[${index}]`, value))];
 }
@@ -52,13 +56,19 @@ function checkKey(path: string, key: string): FieldError[] {
   return [
     invalid(
       path,
-      `"${key}" cannot be the key of a label`,
-      "Use a name of at most 63 characters, as in app or example.com/app.",
+      `"${key}" is not a valid label key`,
+      "Use a name of at most 63 characters with an optional prefix, such as app or example.com/app.",
     ),
   ];
 }
 
 function checkValue(path: string, value: string): FieldError[] {
   if (labelForm.test(value)) return [];
-  return [invalid(path, `"${value}" cannot be the value of a label`, "Use at most 63 letters, digits, -, _ and .")];
+  return [
+    invalid(
+      path,
+      `"${value}" is not a valid label value`,
+      "Use at most 63 letters, digits, hyphens, underscores and dots.",
+    ),
+  ];
 }

@@ -9,8 +9,8 @@ export const runEnvironment: Rule<Run> = ({ spec }) =>
       ? [
           forbidden(
             `spec.env[${index}].name`,
-            `${name} is set by the platform`,
-            "Choose another name; names that begin with KRUNTIME_, HOME and TMPDIR are reserved.",
+            `${name} is reserved for kruntimes`,
+            "Choose another name. HOME, TMPDIR and names that begin with KRUNTIME_ are reserved.",
           ),
         ]
       : [],

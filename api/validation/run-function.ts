@@ -20,13 +20,19 @@ export const runFunction: Rule<Run> = ({ spec }) => {
       : [
           invalid(
             `${path}.handler`,
-            `"${handler}" is not module.function`,
-            "Name the file without its ending, a dot, and the function in it: greet.handle for the function handle in greet.py.",
+            `"${handler}" is not in the form module.function`,
+            "Use the file name without its extension, a dot, and the function name. For example, greet.handle calls handle in greet.py.",
           ),
         ]),
     ...checkDuration(`${path}.callTimeout`, callTimeout, { maxMs: maxCallMs }),
     ...(workerMemory === undefined || (wholeNumber(workerMemory) ?? 0) > 0
       ? []
-      : [invalid(`${path}.workerMemory`, `${workerMemory} is no number of bytes`, "Write for example 256Mi.")]),
+      : [
+          invalid(
+            `${path}.workerMemory`,
+            `${workerMemory} is not a valid amount of memory`,
+            "Use a quantity such as 256Mi.",
+          ),
+        ]),
   ];
 };

@@ -8,7 +8,7 @@ export const runIsolation: Rule<Run> = ({ spec }) =>
     .map((field) =>
       forbidden(
         "spec.isolation",
-        `a Run with spec.${field} is placed among others`,
-        "Leave one of them out; artifacts carry files in and out.",
+        `an isolated Run cannot use spec.${field}, which schedules it among other Runs`,
+        "Remove one of the two fields. Use artifacts to pass files to and from an isolated Run.",
       ),
     );

@@ -16,8 +16,8 @@ export const runPaths: Rule<Run> = ({ spec }) => {
       return [
         duplicate(
           `spec.artifactInputs[${index}].path`,
-          `"${path}" and "${inputs[twin]?.path}" of artifactInputs[${twin}] are in each other's way`,
-          "Give each artifact a place of its own.",
+          `"${path}" overlaps with "${inputs[twin]?.path}" in artifactInputs[${twin}]`,
+          "Give each artifact a separate path.",
         ),
       ];
     }),

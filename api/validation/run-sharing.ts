@@ -8,7 +8,7 @@ export const runSharing: Rule<Run> = ({ spec }) =>
     : [
         required(
           "spec.workspace",
-          "mode.task.shared is about the Runs of a workspace",
-          "Name one, or leave shared out.",
+          "mode.task.shared requires a workspace",
+          "Set spec.workspace, or remove mode.task.shared.",
         ),
       ];

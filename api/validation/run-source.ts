@@ -21,8 +21,8 @@ export const runSource: Rule<Run> = ({ spec }) => {
       : [
           required(
             "spec.source.credentialsSecretName",
-            "a repository over ssh needs a key and the known hosts",
-            "Name a Secret with ssh-privatekey and known_hosts that the Runtime lists, or use https.",
+            "cloning over SSH requires a private key and known hosts",
+            "Specify a Secret that contains ssh-privatekey and known_hosts and that the Runtime lists, or use an HTTPS URL.",
           ),
         ]),
     ...(commitSHA === undefined || ref.test(commitSHA)
@@ -30,8 +30,8 @@ export const runSource: Rule<Run> = ({ spec }) => {
       : [
           invalid(
             "spec.source.commitSHA",
-            `"${commitSHA}" cannot be a commit, tag or branch`,
-            "Write a commit, a tag or a branch, or leave it out for the default branch.",
+            `"${commitSHA}" is not a valid commit, tag or branch name`,
+            "Specify a commit, a tag or a branch, or omit the field to use the default branch.",
           ),
         ]),
   ];
@@ -42,11 +42,10 @@ function checkURL(text: string): FieldError[] {
   const [, scheme, user = ""] = /^([A-Za-z]+):\/\/([^/]*)@/.exec(text) ?? [];
   // Over https a user alone is a token as often as a name.
   if (user.includes(":") || scheme?.toLowerCase() === "https") {
-    const advice =
-      "Leave them out, every reader of the Run would see them: put them into a Secret, named in credentialsSecretName.";
-    return [forbidden(path, "the address has credentials in it", advice)];
+    const advice = "Anyone who can read the Run would see them. Move them to a Secret, and set credentialsSecretName.";
+    return [forbidden(path, "the URL contains credentials", advice)];
   }
   if (url.test(text)) return [];
-  const advice = "Write https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH.";
-  return [invalid(path, `"${text}" is no address of a Git repository over https or ssh`, advice)];
+  const advice = "Use https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH.";
+  return [invalid(path, `"${text}" is not a valid HTTPS or SSH URL for a Git repository`, advice)];
 }

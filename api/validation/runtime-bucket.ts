@@ -16,26 +16,34 @@ export const runtimeBucket: Rule<Runtime> = ({ spec }) => {
     errors.push(
       invalid(
         `${field}.endpoint`,
-        "is no URL without login and query",
-        "Write for example https://s3.example.com:9000.",
+        "must be a URL without credentials or a query string",
+        "Use a URL such as https://s3.example.com:9000.",
       ),
     );
   }
   if (/(^|\/)\.\.?(\/|$)|[^/]\/\/+[^/]/.test(prefix) || new TextEncoder().encode(prefix).length > maxPrefixBytes) {
     errors.push(
-      invalid(`${field}.prefix`, `is no plain path of at most ${maxPrefixBytes} bytes`, "Write for example teams/web."),
+      invalid(
+        `${field}.prefix`,
+        `must be a simple relative path of at most ${maxPrefixBytes} bytes`,
+        "Use a path such as teams/web.",
+      ),
     );
   }
   if (caBundle !== undefined && !caBundle.includes("-----BEGIN CERTIFICATE-----")) {
     errors.push(
-      invalid(`${field}.caBundle`, "holds no certificate", "Give the PEM text itself, not base64 or a file name."),
+      invalid(
+        `${field}.caBundle`,
+        "does not contain a certificate",
+        "Provide the PEM text itself, not base64 or a file name.",
+      ),
     );
   }
   if (secret === undefined) return errors;
   const listed = (spec.secrets ?? []).flatMap((name, index) => (name === secret ? [`spec.secrets[${index}]`] : []));
-  const message = `Secret ${secret} opens the artifact store, and programs could change the artifacts of others`;
+  const message = `Secret ${secret} holds the credentials of the artifact store, so programs could change the artifacts of other Runs`;
   const shown = [...listed, ...usesOf(secret, spec.template.spec, "spec.template.spec")];
-  return [...errors, ...shown.map((path) => forbidden(path, message, "Give programs a Secret of their own."))];
+  return [...errors, ...shown.map((path) => forbidden(path, message, "Use a separate Secret for your programs."))];
 };
 
 /** The fields of a Pod that name a Secret: variables, `envFrom`, volumes and projections. */

@@ -17,7 +17,7 @@ export const runtimeContainers: Rule<Runtime> = ({ spec }) => {
   }
   return [
     ...(container.image === undefined
-      ? [required(`${first}.image`, "the container has no image", "Name an image that has the interpreter.")]
+      ? [required(`${first}.image`, "the container has no image", "Specify an image that contains the interpreter.")]
       : []),
     ...oursAlone(objectOf(container)),
     ...containersOf(template).flatMap((at) => [...reservedName(at), ...reservedVariables(at), ...reservedPorts(at)]),
@@ -28,18 +28,18 @@ function oursAlone(container: Readonly<Record<string, unknown>>): FieldError[] {
   const errors: FieldError[] = [];
   for (const field of ["command", "args"]) {
     if (container[field] === undefined) continue;
-    const advice = "Leave it out; spec.server says how scripts are started.";
-    errors.push(forbidden(`${first}.${field}`, "the container is started by the platform", advice));
+    const advice = "Remove it. Use spec.server to configure how scripts are started.";
+    errors.push(forbidden(`${first}.${field}`, "kruntimes controls how this container starts", advice));
   }
   if (objectOf(container.lifecycle).preStop !== undefined) {
-    const advice = "Leave it out; a Run learns of its end by SIGTERM.";
-    errors.push(forbidden(`${first}.lifecycle.preStop`, "the end of the container is led by the platform", advice));
+    const advice = "Remove it. A Run receives SIGTERM when it is terminated.";
+    errors.push(forbidden(`${first}.lifecycle.preStop`, "kruntimes controls how this container shuts down", advice));
   }
   for (const field of ["runAsUser", "runAsGroup"]) {
     if (objectOf(container.securityContext)[field] === undefined) continue;
     const path = `${first}.securityContext.${field}`;
-    const advice = `Set spec.template.spec.securityContext.${field}, for the whole Pod.`;
-    errors.push(forbidden(path, "all containers share one user, or they could not share files", advice));
+    const advice = `Set spec.template.spec.securityContext.${field} instead, which applies to the whole Pod.`;
+    errors.push(forbidden(path, "all containers must run as the same user so that they can share files", advice));
   }
   return errors;
 }
@@ -49,9 +49,17 @@ type At = ReturnType<typeof containersOf>[number];
 function reservedName({ path, container: { name } }: At): FieldError[] {
   if (name !== podContainers.agent && name !== podContainers.injector) {
     if (name !== podContainers.runtime || path === first) return [];
-    return [invalid(`${path}.name`, "only the first container is named runtime", "Give this container another name.")];
+    return [
+      invalid(`${path}.name`, "only the first container can be named runtime", "Give this container another name."),
+    ];
   }
-  return [forbidden(`${path}.name`, `${name} is a container of the platform`, "Give the container another name.")];
+  return [
+    forbidden(
+      `${path}.name`,
+      `the container name ${name} is reserved for kruntimes`,
+      "Give the container another name.",
+    ),
+  ];
 }
 
 function reservedVariables({ path, container }: At): FieldError[] {
@@ -59,7 +67,7 @@ function reservedVariables({ path, container }: At): FieldError[] {
     const { name } = objectOf(variable);
     if (typeof name !== "string" || !name.startsWith(reservedPrefix)) return [];
     const advice = `Choose a name that does not begin with ${reservedPrefix}.`;
-    return [forbidden(`${path}.env[${index}].name`, `${name} is set by the platform`, advice)];
+    return [forbidden(`${path}.env[${index}].name`, `${name} is reserved for kruntimes`, advice)];
   });
 }
 
@@ -70,6 +78,6 @@ function reservedPorts({ path, container }: At): FieldError[] {
     const { containerPort } = objectOf(port);
     if (!ourPorts.has(containerPort)) return [];
     const at = `${path}.ports[${index}].containerPort`;
-    return [forbidden(at, `the agent listens on port ${containerPort} of the Pod`, "Choose another port.")];
+    return [forbidden(at, `port ${containerPort} is reserved for the agent`, "Choose another port.")];
   });
 }

@@ -5,12 +5,11 @@ import { forbidden, type Rule } from "./rule.ts";
 
 /** Sources of projected volumes that are an identity: that of the Pod, which is the agent's. */
 const identities = {
-  serviceAccountToken: "programs would have the agent's token",
-  podCertificate: "programs would have a certificate in the agent's name",
+  serviceAccountToken: "this would expose the agent's token to programs",
+  podCertificate: "this would give programs a certificate with the agent's identity",
 } as const;
 
-const ownCredentials =
-  "Give the container runtime the credentials that programs need in env or in a volume with a Secret.";
+const ownCredentials = "Pass credentials to the runtime container in env or in a Secret volume instead.";
 
 /** Where a node keeps the tokens and Secrets of all its Pods: the kubelet's directory, and every process as a file. */
 const nodeIdentities = ["/var/lib/kubelet", "/proc"];
@@ -51,18 +50,18 @@ function onNode(path: string, volume: Volume): FieldError[] {
   const within = (one: string, other: string) => `${one}/`.startsWith(other === "/" ? other : `${other}/`);
   const held = nodeIdentities.find((place) => within(place, clean) || within(clean, place));
   if (held === undefined) return [];
-  const message = `programs would see ${held} of the node, and in it the tokens of this Pod and of others`;
+  const message = `this would expose ${held} on the node to programs, including the tokens of this Pod and other Pods`;
   return [
     forbidden(
       `${path}.hostPath.path`,
       message,
-      "Name a directory that holds nothing but the files that programs need.",
+      "Use a directory that contains only the files that your programs need.",
     ),
   ];
 }
 
 function ofStore(path: string, volume: Volume, claim: string | undefined): FieldError[] {
   if (claim === undefined || objectOf(volume.persistentVolumeClaim).claimName !== claim) return [];
-  const message = `claim ${claim} is the artifact store, and programs could change the artifacts of others`;
-  return [forbidden(`${path}.persistentVolumeClaim.claimName`, message, "Use a claim of its own.")];
+  const message = `claim ${claim} holds the artifact store, so programs could change the artifacts of other Runs`;
+  return [forbidden(`${path}.persistentVolumeClaim.claimName`, message, "Use a separate claim.")];
 }

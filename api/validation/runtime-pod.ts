@@ -14,44 +14,44 @@ const refused: readonly {
   {
     field: "shareProcessNamespace",
     when: (value) => value === true,
-    message: "programs would see the agent and its token through /proc",
-    advice: "Leave it out.",
+    message: "this would expose the agent and its token to programs through /proc",
+    advice: "Remove it.",
   },
   ...["hostPID", "hostIPC", "hostNetwork"].map((field) => ({
     field,
     when: (value: unknown) => value === true,
-    message: "programs would share a namespace with the node",
-    advice: "Leave it out.",
+    message: "this would let programs share a Linux namespace with the node",
+    advice: "Remove it.",
   })),
   {
     field: "restartPolicy",
     when: (value) => value !== "Always",
-    message: "Pods of a pool are restarted always",
-    advice: "Leave it out.",
+    message: "Runtime Pods must use the restart policy Always",
+    advice: "Remove it.",
   },
   {
     field: "ephemeralContainers",
     when: (value) => listOf(value).length > 0,
-    message: "a template has no ephemeral containers",
+    message: "a Pod template cannot contain ephemeral containers",
     advice: "Use `kubectl debug` on a Pod.",
   },
   {
     field: "automountServiceAccountToken",
     when: (value) => value === true,
-    message: "programs hold no identity of the platform",
-    advice: "Give the container runtime the credentials that programs need in env or in a volume.",
+    message: "programs must not have access to the agent's ServiceAccount token",
+    advice: "Pass credentials to the runtime container in env or in a volume instead.",
   },
   ...["serviceAccountName", "serviceAccount"].map((field) => ({
     field,
     when: (value: unknown) => value !== undefined && value !== "",
-    message: "the agent has a ServiceAccount of its own, and programs have none",
-    advice: "Give the container runtime the credentials that programs need in env or in a volume.",
+    message: "kruntimes creates a dedicated ServiceAccount for the agent, and programs do not get one",
+    advice: "Pass credentials to the runtime container in env or in a volume instead.",
   })),
   {
     field: "terminationGracePeriodSeconds",
     when: (value) => value !== undefined,
-    message: "the grace period follows from the drain timeout",
-    advice: "Set spec.drain.timeout.",
+    message: "the grace period is derived from the drain timeout",
+    advice: "Set spec.drain.timeout instead.",
   },
 ];
 
@@ -69,6 +69,8 @@ function ourKeys(field: string, metadata: Readonly<Record<string, unknown>> | un
     const domain = key.split("/")[0] ?? "";
     if (!key.includes("/") || (domain !== group && !domain.endsWith(`.${group}`))) return [];
     const path = `spec.template.metadata.${field}[${key}]`;
-    return [forbidden(path, `keys of ${group} are set by the platform`, "Use a domain of your own.")];
+    return [
+      forbidden(path, `keys in the domain ${group} are reserved for kruntimes`, "Use your own domain as the prefix."),
+    ];
   });
 }

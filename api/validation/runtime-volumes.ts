@@ -12,19 +12,19 @@ export const runtimeVolumes: Rule<Runtime> = ({ spec }) => [
     if (typeof name !== "string" || !isReservedVolume(name)) return [];
     const path = `spec.template.spec.volumes[${index}].name`;
     const advice = name === "workspace" ? "Set the source of the workspace in spec.workspace." : rename;
-    return [forbidden(path, `${name} is a volume of the platform`, advice)];
+    return [forbidden(path, `the volume name ${name} is reserved for kruntimes`, advice)];
   }),
   ...containersOf(spec.template).flatMap(({ path, container }) =>
     listOf(container.volumeMounts).flatMap((mount, index) => {
       const { name, mountPath } = objectOf(mount);
       const at = `${path}.volumeMounts[${index}]`;
       if (typeof name === "string" && isReservedVolume(name)) {
-        const advice = "Mount a volume of your own; the container runtime has the workspace already.";
-        return [forbidden(`${at}.name`, `${name} is a volume of the platform`, advice)];
+        const advice = "Mount a volume that you define. The workspace is already mounted in the runtime container.";
+        return [forbidden(`${at}.name`, `the volume name ${name} is reserved for kruntimes`, advice)];
       }
       const ours = typeof mountPath === "string" ? reservedMount(mountPath) : undefined;
       if (ours === undefined) return [];
-      const message = `${mountPath} is in the way of ${ours}, which the platform mounts`;
+      const message = `${mountPath} overlaps with ${ours}, which kruntimes mounts`;
       return [forbidden(`${at}.mountPath`, message, "Mount the volume somewhere else.")];
     }),
   ),

@@ -14,13 +14,13 @@ export const maxSpecDepth = 100;
 /** Goes before all other rules, which walk through the spec. */
 export const specDepth: Rule<{ spec: unknown }> = ({ spec }) => {
   if (!isDeeper(spec, maxSpecDepth)) return [];
-  const message = `more than ${maxSpecDepth} lists and objects stand in each other`;
-  return [tooLong("spec", message, "Keep such a value as a text of JSON.")];
+  const message = `lists and objects are nested more than ${maxSpecDepth} levels deep`;
+  return [tooLong("spec", message, "Encode deeply nested values as a JSON string.")];
 };
 
 export const specSize: Rule<{ spec: unknown }> = ({ spec }) => {
   const bytes = jsonBytes(spec);
   if (bytes <= maxSpecBytes) return [];
-  const message = `the spec has ${bytes} bytes, more than ${maxSpecBytes}`;
-  return [tooLong("spec", message, "Keep long texts in a Git repository or in the image of the Runtime.")];
+  const message = `the spec is ${bytes} bytes, which exceeds the limit of ${maxSpecBytes}`;
+  return [tooLong("spec", message, "Move large scripts to a Git repository or into the Runtime's image.")];
 };

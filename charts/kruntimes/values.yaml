@@ -34,8 +34,7 @@ crds:
   install: true
 
 # The scheduler assigns Runs to Pods. One replica is the leader, and the others are on standby.
-scheduler: &component
-  # Number of replicas.
+scheduler: &component # Number of replicas.
   replicas: 2
   # Log level: `debug`, `info`, `warn` or `error`.
   logLevel: info

@@ -92,9 +92,10 @@ function describeTransitions(machine: AnyStateMachine, node: AnyStateMachine["st
 
 function describeState(machine: AnyStateMachine, node: AnyStateMachine["states"][string]): StateModel {
   const { key, type, tags } = node;
-  if (type !== "atomic") refuse(machine, key, `is ${type}; states are atomic`);
+  if (type !== "atomic") refuse(machine, key, `is ${type}; states must be atomic`);
   if (node.always !== undefined) refuse(machine, key, "has `always`; transitions need an event");
-  if (node.after.length > 0 || node.invoke.length > 0) refuse(machine, key, "has timers or actors; charts are pure");
+  if (node.after.length > 0 || node.invoke.length > 0)
+    refuse(machine, key, "has timers or actors; statecharts must be pure");
   if (node.entry.length > 0 || node.exit.length > 0) refuse(machine, key, "has entry or exit actions");
   return { name: key, description: node.description ?? refuse(machine, key, "has no description"), tags: [...tags] };
 }
@@ -106,7 +107,7 @@ function describeTransition(
 ): TransitionModel {
   const { id, from } = place;
   if ((branch.target?.length ?? 0) > 1) refuse(machine, id, "has several targets");
-  const meta = branch.meta ?? refuse(machine, id, "names no writer");
+  const meta = branch.meta ?? refuse(machine, id, "does not specify a writer");
   const guard = nameOf(branch.guard);
   if (branch.guard !== undefined && guard === undefined) refuse(machine, id, "has an unnamed guard");
   const to = branch.target?.[0]?.key ?? from;

@@ -22,7 +22,7 @@ export function flatten<const Chart extends Node>(
 
 function leavesOf(name: string, node: Node, inherited: object): [string, object][] {
   const twice = Object.keys(node.on ?? {}).find((event) => event in inherited);
-  if (twice !== undefined) throw new RangeError(`${name} and its parent both take ${twice}`);
+  if (twice !== undefined) throw new RangeError(`${name} and its parent both handle ${twice}`);
   const on = { ...node.on, ...inherited };
   if (node.states === undefined) return [[name, { ...node, on }]];
   return Object.entries(node.states).flatMap(([key, child]) => leavesOf(key, child, on));

@@ -74,6 +74,6 @@ const celMap = (entries: readonly (readonly [string, string])[]) =>
 
 /** Names of states and writers are words; nothing in them needs escaping. */
 function celText(word: string): string {
-  if (!/^[A-Za-z]+$/.test(word)) throw new RangeError(`"${word}" is no name of a state or a writer`);
+  if (!/^[A-Za-z]+$/.test(word)) throw new RangeError(`"${word}" is not a valid state or writer name`);
   return `'${word}'`;
 }

@@ -13,7 +13,9 @@ export class UnknownPhaseError extends Error {
   readonly phase: string;
 
   constructor(chart: string, phase: string, known: readonly string[]) {
-    super(`status.phase "${phase}" is no state of the ${chart} chart (${known.join(", ")}); a newer version wrote it`);
+    super(
+      `status.phase "${phase}" is not a state of the ${chart} statechart (${known.join(", ")}); a newer version wrote it`,
+    );
     this.chart = chart;
     this.phase = phase;
   }
@@ -31,7 +33,7 @@ export class MalformedStatusError extends Error {
   readonly path: string;
 
   constructor(chart: string, path: string, expected: string, found: unknown) {
-    super(`${path} of the ${chart} chart must be ${expected}, found ${show(found)}`);
+    super(`${path} of the ${chart} statechart must be ${expected}, found ${show(found)}`);
     this.chart = chart;
     this.path = path;
   }
@@ -91,8 +93,8 @@ interface Form {
 }
 
 const forms = {
-  count: { expected: "a whole number, 0 or more", holds: (value) => Number.isInteger(value) && Number(value) >= 0 },
-  text: { expected: "a text", holds: (value) => typeof value === "string" },
+  count: { expected: "a non-negative integer", holds: (value) => Number.isInteger(value) && Number(value) >= 0 },
+  text: { expected: "a string", holds: (value) => typeof value === "string" },
   time: {
     expected: "an RFC 3339 time",
     holds: (value) => typeof value === "string" && !Number.isNaN(Date.parse(value)),
@@ -137,7 +139,7 @@ function checkStatus(
 ): { readonly phase: string } {
   if (!isMap(status)) throw new MalformedStatusError(chart, "status", "an object", status);
   const { phase } = status;
-  if (typeof phase !== "string") throw new MalformedStatusError(chart, "status.phase", "a text", phase);
+  if (typeof phase !== "string") throw new MalformedStatusError(chart, "status.phase", "a string", phase);
   if (!phases.includes(phase)) throw new UnknownPhaseError(chart, phase, phases);
   for (const [field, { isRequired, expected, holds }] of fields) {
     const value = status[field];

@@ -21,7 +21,9 @@ export class UnsettledError extends Error {
   readonly events: readonly string[];
 
   constructor(chart: string, events: readonly string[]) {
-    super(`the ${chart} machine does not settle: ${events.join(", ")}; its observer must end with no event`);
+    super(
+      `the ${chart} statechart does not settle: ${events.join(", ")}; its observer must eventually return no event`,
+    );
     this.chart = chart;
     this.events = events;
   }

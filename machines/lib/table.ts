@@ -29,7 +29,7 @@ export function transitionTable(model: ChartModel): string {
       each.guard === undefined ? "" : code(each.guard),
       each.moves ? code(each.to) : "stays",
       each.writers.join(", "),
-      `${each.description}${each.reopens ? " Reopens: `attempt` rises by one." : ""}`,
+      `${each.description}${each.reopens ? " This reopens the object and increments `attempt`." : ""}`,
       each.reasons.join(", "),
       each.effects.map(code).join(", "),
     ]),

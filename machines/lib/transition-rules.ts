@@ -1,17 +1,10 @@
 import type { CelRule } from "#api/schema.ts";
 import type { ChartModel } from "./describe.ts";
 import { inOrder, reachable } from "./reach.ts";
+import type { TransitionTable } from "./transition-table.ts";
 import { uniteTables } from "./union.ts";
 
-/** Which phases a status write may lead to. One write may carry several steps of the machine. */
-export interface TransitionTable {
-  /** Phase of a status that did not exist before. */
-  readonly initial: string;
-  /** T: without reopening, from = to included. */
-  readonly moves: Readonly<Record<string, readonly string[]>>;
-  /** R: by one reopening edge, which raises `attempt` by one. States without such an edge are left out. */
-  readonly reopens: Readonly<Record<string, readonly string[]>>;
-}
+export type { TransitionTable };
 
 /** The table of a chart. */
 export function transitionTable(model: ChartModel): TransitionTable {
@@ -52,7 +45,7 @@ export function transitionRule(model: ChartModel, before?: TransitionTable): Cel
       : ` || (${old} in ${celMap(reopens)} && self.phase in ${celMap(reopens)}[${old}] && self.attempt == oldSelf.value().attempt + 1)`;
   return {
     rule: `!oldSelf.hasValue() ? self.phase == ${celText(initial)} : ${steps}${reopening}`,
-    message: `phase may only move along the ${model.name} statechart (docs/statecharts/${model.name}.md)`,
+    message: `this phase transition is not allowed by the ${model.name} statechart (see docs/statecharts/${model.name}.md)`,
     fieldPath: ".phase",
     reason: "FieldValueForbidden",
     optionalOldSelf: true,
@@ -66,6 +59,6 @@ function celMap(map: Readonly<Record<string, readonly string[]>>): string {
 
 /** State names are words; nothing in them needs escaping. */
 function celText(word: string): string {
-  if (!/^[A-Za-z]+$/.test(word)) throw new RangeError(`"${word}" is no state name`);
+  if (!/^[A-Za-z]+$/.test(word)) throw new RangeError(`"${word}" is not a valid state name`);
   return `'${word}'`;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { WriterTables } from "./move-policy.ts";
-import type { TransitionTable } from "./transition-rules.ts";
+import type { TransitionTable } from "./transition-table.ts";
 import { uniteTables, uniteWriters } from "./union.ts";
 
 const now: TransitionTable = {

@@ -1,5 +1,5 @@
 import type { WriterTable, WriterTables } from "./move-policy.ts";
-import type { TransitionTable } from "./transition-rules.ts";
+import type { TransitionTable } from "./transition-table.ts";
 
 /** What a release admitted of one chart. */
 export interface ReleasedChart {

@@ -39,18 +39,18 @@ export function followsChild<Fields extends object, Name extends object, const C
 ) {
   const { create, fail } = child;
   const failDeleted: Move<Fields, { now: number }> = (fields, { now }) =>
-    fail(fields, { reason: "ChildDeleted", message: `${child.nameOf(fields)} was deleted before it ended`, now });
+    fail(fields, { reason: "ChildDeleted", message: `${child.nameOf(fields)} was deleted before it finished`, now });
   return {
     CHILD_SUCCEEDED: {
       target: "Succeeded",
       actions: write(child.succeed),
-      description: "The child succeeded; its outputs are taken over.",
+      description: "The child object succeeded. Its outputs are copied to the status.",
       meta: { writer: "controller" },
     },
     CHILD_FAILED: {
       target: "Failed",
       actions: write(fail),
-      description: "The child failed or ran out of time, or its results do not fit.",
+      description: "The child object failed or timed out, or its results are too large.",
       meta: { writer: "controller", reason: child.failReasons },
     },
     CHILD_MISSING: [
@@ -58,12 +58,13 @@ export function followsChild<Fields extends object, Name extends object, const C
         guard: "wasSeen",
         target: "Failed",
         actions: write(failDeleted),
-        description: "The child existed and is gone: somebody deleted it before it ended.",
+        description: "The child object was deleted before it finished.",
         meta: { writer: "controller", reason: "ChildDeleted" },
       },
       {
         actions: create,
-        description: "The child was ordered and never created (a crash came between): created now.",
+        description:
+          "The child object was requested, but the controller crashed before creating it. The controller creates it now.",
         meta: { writer: "controller" },
       },
     ],
@@ -72,26 +73,27 @@ export function followsChild<Fields extends object, Name extends object, const C
         guard: "wasSeen",
         target: "Failed",
         actions: write(fail, { reason: "ChildDeleted" }),
-        description: "The child existed, and somebody else's has its name now: it was deleted before it ended.",
+        description:
+          "The child object was deleted before it finished, and an object with another owner now has its name.",
         meta: { writer: "controller", reason: "ChildDeleted" },
       },
       {
         guard: "hasNamesLeft",
         actions: [write(child.rename), create],
-        description: "The name belongs to somebody else's object: the next name is tried.",
+        description: "An object with another owner already has this name. The controller tries the next name.",
         meta: { writer: "controller" },
       },
       {
         target: "Failed",
         actions: write(fail, { reason: "NameCollision" }),
-        description: "Every name belongs to somebody else.",
+        description: "Every candidate name for the child object is already taken.",
         meta: { writer: "controller", reason: "NameCollision" },
       },
     ],
     CHILD_REFUSED: {
       target: "Failed",
       actions: write(fail, { reason: "ChildRefused" }),
-      description: "The API server refused the child.",
+      description: "The API server rejected the child object.",
       meta: { writer: "controller", reason: "ChildRefused" },
     },
   } as const;

@@ -23,13 +23,14 @@ export function neverBegins<Fields extends object, Skip extends Reason>(of: {
     CANNOT_START: {
       target: "Failed",
       actions: write(of.fail),
-      description: "Its turn, but a value, an artifact or the room that it needs is not there.",
+      description:
+        "The job or step is due to start, but a value or an artifact that it needs is missing, or the status has no space for it.",
       meta: { writer: "controller", reason: cannotStartReasons },
     },
     SKIP: {
       target: "Skipped",
       actions: write(of.skip),
-      description: "Its `if` does not hold, what comes before it did not succeed, or what it belongs to ends.",
+      description: "The `if` condition is false, an earlier job or step did not succeed, or the parent is stopping.",
       meta: { writer: "controller", reason: of.skipReasons },
     },
   } as const;

@@ -1,6 +1,6 @@
 {{- if and .Values.artifacts.enabled (not .Values.artifacts.s3) .Values.artifacts.chown }}
 {{- $labels := dict "app.kubernetes.io/name" "artifacts-owner" "app.kubernetes.io/instance" .Release.Name "app.kubernetes.io/part-of" "kruntimes" "app.kubernetes.io/managed-by" .Release.Service }}
-# Gives the volume to the user of Runtime Pods: fsGroup does not do it for volumes that several nodes write to.
+# Makes the user of Runtime Pods the owner of the volume, because fsGroup does not apply to volumes that several nodes write to.
 apiVersion: batch/v1
 kind: Job
 metadata:

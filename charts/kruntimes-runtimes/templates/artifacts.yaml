@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/part-of: kruntimes
     app.kubernetes.io/managed-by: {{ .Release.Service }}
   annotations:
-    # What Runs have produced is not for an uninstall to delete.
+    # Uninstalling the release must not delete artifacts.
     helm.sh/resource-policy: keep
 spec:
   accessModes:

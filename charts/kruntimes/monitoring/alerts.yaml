@@ -1,4 +1,4 @@
-# Rules for Prometheus; docs/operations.md says what to do about each.
+# Prometheus alerting rules. docs/operations.md explains how to respond to each alert.
 groups:
   - name: kruntimes
     rules:
@@ -7,55 +7,56 @@ groups:
           absent(kruntimes_scheduler_runs)
         for: 2m
         labels: { severity: critical }
-        annotations: { summary: "No scheduler works: Runs stay Pending." }
+        annotations: { summary: "No scheduler is active, so Runs stay Pending." }
       - alert: KruntimesNoController
         expr: >-
           absent(kruntimes_controller_queue_depth)
         for: 2m
         labels: { severity: critical }
-        annotations: { summary: "No controller works: workflows pause and pools are not kept." }
+        annotations:
+          { summary: "No controller is active, so workflows do not progress and Runtimes are not reconciled." }
       - alert: KruntimesNoWebhook
         expr: >-
           absent(kruntimes_webhook_certificate_expiry_timestamp_seconds)
         for: 2m
         labels: { severity: critical }
-        annotations: { summary: "No webhook answers: no Runs can be created." }
+        annotations: { summary: "The admission webhook is unavailable, so Runs cannot be created." }
       - alert: KruntimesRunsWait
         expr: >-
           histogram_quantile(0.9, sum by (le) (rate(kruntimes_run_queue_seconds_bucket[10m]))) > 30
           or (sum(kruntimes_scheduler_runs{state="pending"}) > 0 and sum(rate(kruntimes_run_queue_seconds_count[10m])) == 0)
         for: 15m
         labels: { severity: warning }
-        annotations: { summary: "Runs wait long for a Pod." }
+        annotations: { summary: "Runs are waiting a long time to be scheduled." }
       - alert: KruntimesRunsLost
         expr: >-
           sum(increase(kruntimes_run_failures_total{reason=~"NodeLost|AttemptLost|Pod.+|WorkspaceLost"}[15m])) > 3
         for: 0m
         labels: { severity: warning }
-        annotations: { summary: "Runs fail because their Pods or nodes do." }
+        annotations: { summary: "Runs are failing because of Pod or node failures." }
       - alert: KruntimesStoreFailing
         expr: >-
           sum(increase(kruntimes_run_failures_total{reason="ArtifactStoreUnavailable"}[15m])) > 0
           or sum(increase(kruntimes_agent_store_errors_total[15m])) > 10
         for: 0m
         labels: { severity: warning }
-        annotations: { summary: "An artifact store fails or refuses." }
+        annotations: { summary: "An artifact store is unavailable or is rejecting requests." }
       - alert: KruntimesRuntimeDegraded
         expr: >-
           sum(kruntimes_runtimes{state="degraded"}) > 0
         for: 15m
         labels: { severity: warning }
-        annotations: { summary: "The Pods of a Runtime cannot be made or started." }
+        annotations: { summary: "A Runtime's Pods cannot be created or started." }
       - alert: KruntimesControllerBehind
         expr: >-
           max(kruntimes_controller_queue_depth) > 500
           or histogram_quantile(0.9, sum by (le) (rate(kruntimes_watch_lag_seconds_bucket[10m]))) > 10
         for: 10m
         labels: { severity: warning }
-        annotations: { summary: "The controller does not keep up." }
+        annotations: { summary: "The controller is falling behind." }
       - alert: KruntimesCertificateExpires
         expr: >-
           min({__name__=~"kruntimes_.+_certificate_expiry_timestamp_seconds"}) - time() < 14 * 86400
         for: 1h
         labels: { severity: warning }
-        annotations: { summary: "A certificate ends within 14 days." }
+        annotations: { summary: "A certificate expires within 14 days." }

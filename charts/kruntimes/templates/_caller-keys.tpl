@@ -1,4 +1,4 @@
-{{/* Where the replicas of a component that calls agents tell the fingerprints of their keys. Of a dict: root, component. */}}
+{{/* The ConfigMap in which the replicas of a component that calls agents publish their key fingerprints. Takes a dict: root, component. */}}
 {{- define "kruntimes.callerKeys" -}}
 {{- $name := printf "%s-keys" (include "kruntimes.componentName" .) }}
 {{- $metadata := dict "name" $name "namespace" .root.Release.Namespace "labels" (include "kruntimes.labels" . | fromYaml) | toYaml | nindent 2 -}}
@@ -12,7 +12,7 @@ metadata:{{ $metadata }}
 rules:
   - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}], verbs: [get] }
 ---
-# Agents are in every namespace, and a fingerprint is no secret.
+# Agents can run in any namespace, and fingerprints are not secret.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:{{ $metadata }}
@@ -21,7 +21,7 @@ subjects:
   - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:serviceaccounts" }
 {{- end -}}
 
-{{/* The component alone writes them. */}}
+{{/* Only the component itself can write its fingerprints. */}}
 {{- define "kruntimes.callerKeyRules" -}}
 - apiGroups: [""]
   resources: [configmaps]

@@ -1,6 +1,6 @@
 {{/*
-The Deployment of a component. Of a dict: root, component, args (list), and optionally valuesKey (where the values of the component
-are, if not under its name), ports, volumes, volumeMounts (lists), preStop (an object) and withoutToken (true: its Pods get no token).
+The Deployment of a component. Takes a dict: root, component, args (list), and optionally valuesKey (the key of the component's values,
+if it differs from the component's name), ports, volumes, volumeMounts (lists), preStop (an object) and withoutToken (true: its Pods get no token).
 */}}
 {{- define "kruntimes.deployment" -}}
 {{- $values := index .root.Values (.valuesKey | default .component) -}}
@@ -125,9 +125,9 @@ spec:
         {{- end }}
 {{- end -}}
 
-{{/* ServiceAccount, metrics Service, PodDisruptionBudget and NetworkPolicy of a component. Of a dict: root, component, and
-optionally valuesKey, openPorts (list of numbers that the API server calls) and publicPorts (that everybody calls). */}}
-{{- define "kruntimes.around" -}}
+{{/* ServiceAccount, metrics Service, PodDisruptionBudget and NetworkPolicy of a component. Takes a dict: root, component, and
+optionally valuesKey, openPorts (ports that the API server calls) and publicPorts (ports that any client can call). */}}
+{{- define "kruntimes.componentResources" -}}
 {{- $values := index .root.Values (.valuesKey | default .component) -}}
 apiVersion: v1
 kind: ServiceAccount
@@ -146,7 +146,7 @@ metadata:
   labels:
     {{- include "kruntimes.labels" . | nindent 4 }}
 spec:
-  # Each replica has its own numbers.
+  # Headless, because each replica is scraped separately.
   clusterIP: None
   selector:
     {{- include "kruntimes.selector" . | nindent 4 }}
@@ -184,7 +184,7 @@ spec:
   policyTypes: [Ingress]
   ingress:
     {{- range .openPorts }}
-    # The API server may call from an address that no selector can name.
+    # The API server may call from an address that no selector can match.
     - ports: [{ port: {{ . }}, protocol: TCP }]
       {{- with $.root.Values.networkPolicies.apiServerFrom }}
       from:
@@ -192,7 +192,7 @@ spec:
       {{- end }}
     {{- end }}
     {{- range .publicPorts }}
-    # People come through an Ingress, a Gateway or a load balancer, and have to log in.
+    # Users connect through an Ingress, a Gateway or a load balancer, and must authenticate.
     - ports: [{ port: {{ . }}, protocol: TCP }]
     {{- end }}
     {{- with .root.Values.networkPolicies.metricsFrom }}

@@ -18,7 +18,7 @@
 {{- end -}}
 {{- end -}}
 
-{{/* Of (dict "root" $ "component" NAME): what selects the Pods of a component. */}}
+{{/* The labels that select a component's Pods. Takes a dict: root, component. */}}
 {{- define "kruntimes.selector" -}}
 app.kubernetes.io/name: kruntimes
 app.kubernetes.io/instance: {{ .root.Release.Name }}
@@ -33,7 +33,7 @@ app.kubernetes.io/managed-by: {{ .root.Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .root.Chart.Name .root.Chart.Version | replace "+" "_" }}
 {{- end -}}
 
-{{/* Of (dict "root" $ "component" NAME): the name of what belongs to a component. */}}
+{{/* The name of a component's objects. Takes a dict: root, component. */}}
 {{- define "kruntimes.componentName" -}}
 {{ include "kruntimes.fullname" .root }}-{{ .component }}
 {{- end -}}
@@ -47,7 +47,7 @@ helm.sh/chart: {{ printf "%s-%s" .root.Chart.Name .root.Chart.Version | replace 
 system:serviceaccount:{{ .root.Release.Namespace }}:{{ include "kruntimes.componentName" . }}
 {{- end -}}
 
-{{/* The flag by which controller, agents and their callers know each other. */}}
+{{/* The flag that identifies this installation to the controller, the agents and the components that call agents. */}}
 {{- define "kruntimes.installationFlag" -}}
 --installation={{ .Release.Namespace }}/{{ include "kruntimes.fullname" . }}
 {{- end -}}
@@ -58,8 +58,8 @@ system:serviceaccount:{{ .root.Release.Namespace }}:{{ include "kruntimes.compon
 {{- end -}}
 
 {{/*
-Not empty for the release that has the kinds, their admission, the scheduler and the controller. A cluster has them once: the policies of
-each would refuse what the other writes.
+Not empty if this release installs the CRDs, admission control, the scheduler and the controller. Only one release in a cluster can,
+because the policies of each release would reject the other's writes.
 */}}
 {{- define "kruntimes.hasControlPlane" -}}
 {{- $own := printf "%s/%s" .Release.Namespace .Release.Name }}
@@ -73,7 +73,7 @@ each would refuse what the other writes.
 {{- if and (dig "controlPlane" "enabled" true .Values.AsMap) (or (has $own $owners) (not $owners)) }}true{{ end }}
 {{- end -}}
 
-{{/* The plurals of all our kinds, with commas: the generated definitions are named by them. */}}
+{{/* The plural names of all kruntimes resources, separated by commas. They are taken from the file names of the generated CRDs. */}}
 {{- define "kruntimes.resources" -}}
 {{- $all := list }}
 {{- range $path, $_ := .Files.Glob "generated/crds/*.yaml" }}

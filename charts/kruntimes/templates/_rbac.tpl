@@ -1,4 +1,4 @@
-{{/* ClusterRole and binding of a component. Of a dict: root, component, rules (YAML text). */}}
+{{/* ClusterRole and binding of a component. Takes a dict: root, component, rules (YAML text). */}}
 {{- define "kruntimes.clusterRole" -}}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -20,7 +20,7 @@ subjects:
   - { kind: ServiceAccount, name: {{ include "kruntimes.componentName" . }}, namespace: {{ .root.Release.Namespace }} }
 {{- end -}}
 
-{{/* The same in the namespace of the release. */}}
+{{/* Role and binding of a component in the release namespace. Takes the same dict. */}}
 {{- define "kruntimes.role" -}}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -44,7 +44,7 @@ subjects:
   - { kind: ServiceAccount, name: {{ include "kruntimes.componentName" . }}, namespace: {{ .root.Release.Namespace }} }
 {{- end -}}
 
-{{/* The Lease by which the replicas of a component agree on one. */}}
+{{/* Rules for the Lease that a component's replicas use for leader election. */}}
 {{- define "kruntimes.leaseRules" -}}
 - apiGroups: [coordination.k8s.io]
   resources: [leases]

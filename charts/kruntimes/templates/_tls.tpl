@@ -1,7 +1,7 @@
 {{/* Name of the Secret that the webhook mounts. */}}
 {{- define "kruntimes.webhook.secret" -}}
 {{- if eq .Values.webhook.tls.source "secret" -}}
-{{ required "webhook.tls.existingSecret is missing: name the kubernetes.io/tls Secret, or choose another webhook.tls.source" .Values.webhook.tls.existingSecret }}
+{{ required "webhook.tls.existingSecret is required when webhook.tls.source is secret: set it to the name of a kubernetes.io/tls Secret, or choose another source" .Values.webhook.tls.existingSecret }}
 {{- else -}}
 {{ include "kruntimes.fullname" . }}-webhook-tls
 {{- end -}}
@@ -10,7 +10,7 @@
 {{/* Name of the Secret that the run-extension-api mounts. */}}
 {{- define "kruntimes.extensionApi.secret" -}}
 {{- if eq .Values.webhook.tls.source "secret" -}}
-{{ required "runExtensionAPI.tls.existingSecret is missing: with webhook.tls.source=secret name its kubernetes.io/tls Secret, too, or set runExtensionAPI.enabled=false" .Values.runExtensionAPI.tls.existingSecret }}
+{{ required "runExtensionAPI.tls.existingSecret is required when webhook.tls.source is secret: set it to the name of a kubernetes.io/tls Secret, or set runExtensionAPI.enabled=false" .Values.runExtensionAPI.tls.existingSecret }}
 {{- else -}}
 {{ include "kruntimes.fullname" . }}-run-extension-api-tls
 {{- end -}}
@@ -21,7 +21,7 @@
 {{- if .Values.console.tls.existingSecret -}}
 {{ .Values.console.tls.existingSecret }}
 {{- else if eq .Values.webhook.tls.source "secret" -}}
-{{ fail "console.tls.existingSecret is missing: with webhook.tls.source=secret name its kubernetes.io/tls Secret, too" }}
+{{ fail "console.tls.existingSecret is required when webhook.tls.source is secret: set it to the name of a kubernetes.io/tls Secret" }}
 {{- else -}}
 {{ include "kruntimes.fullname" . }}-console-tls
 {{- end -}}
@@ -32,7 +32,7 @@
 {{- if .Values.gateway.tls.existingSecret -}}
 {{ .Values.gateway.tls.existingSecret }}
 {{- else if eq .Values.webhook.tls.source "secret" -}}
-{{ fail "gateway.tls.existingSecret is missing: with webhook.tls.source=secret name its kubernetes.io/tls Secret, too" }}
+{{ fail "gateway.tls.existingSecret is required when webhook.tls.source is secret: set it to the name of a kubernetes.io/tls Secret" }}
 {{- else -}}
 {{ include "kruntimes.fullname" . }}-gateway-tls
 {{- end -}}
@@ -44,9 +44,9 @@
 {{- end -}}
 
 {{/*
-Authority and certificates of the chart as JSON {ca, caKey, COMPONENT: {cert, key}...}: what the
-cluster has, else new ones. The authority outlives the certificates, so that a new certificate is trusted at once by what
-knows the authority. Made once for each rendering: certificates and caBundles have to fit.
+The chart's CA and certificates as JSON: {ca, caKey, COMPONENT: {cert, key}...}. Reuses the ones in the cluster and generates any
+that are missing. The CA is kept when a certificate is replaced, so clients trust the new certificate immediately. The result is
+computed once per rendering, because the certificates and the caBundles must match.
 */}}
 {{- define "kruntimes.chartTls" -}}
 {{- if not (hasKey .Values "madeTls") -}}
@@ -55,12 +55,12 @@ knows the authority. Made once for each rendering: certificates and caBundles ha
 {{ .Values.madeTls }}
 {{- end -}}
 
-{{/* The host by which a component is reached from outside, for its certificate; empty for none. Of a dict: root, component. */}}
+{{/* A component's external host name, for its certificate. Empty if it has none. Takes a dict: root, component. */}}
 {{- define "kruntimes.publicHost" -}}
 {{- if eq .component "gateway" }}{{ (urlParse .root.Values.gateway.url).hostname }}{{ end -}}
 {{- end -}}
 
-{{/* A host if it is an IP address, else nothing. */}}
+{{/* The given host if it is an IP address. Empty otherwise. */}}
 {{- define "kruntimes.asAddress" -}}
 {{ regexFind "^([0-9.]+|.*:.*)$" . }}
 {{- end -}}
@@ -100,7 +100,7 @@ knows the authority. Made once for each rendering: certificates and caBundles ha
 {{ toJson $made }}
 {{- end -}}
 
-{{/* The certificate that the chart has made for a component. Of a dict: root, component. */}}
+{{/* The Secret with the certificate that the chart generated for a component. Takes a dict: root, component. */}}
 {{- define "kruntimes.chartTlsSecret" -}}
 {{- $tls := include "kruntimes.chartTls" .root | fromJson -}}
 {{- $leaf := index $tls .component -}}
@@ -131,7 +131,7 @@ kind: Issuer
 {{- end -}}
 {{- end -}}
 
-{{/* The request to cert-manager for the certificate of a component. Of a dict: root, component. */}}
+{{/* The request to cert-manager for the certificate of a component. Takes a dict: root, component. */}}
 {{- define "kruntimes.certificate" -}}
 {{- $service := printf "%s.%s.svc" (include "kruntimes.componentName" .) .root.Release.Namespace -}}
 apiVersion: cert-manager.io/v1
@@ -157,7 +157,7 @@ spec:
     {{- include "kruntimes.issuer" .root | nindent 4 }}
 {{- end -}}
 
-{{/* The Service of a component that the API server calls. Of a dict: root, component, port (its name in the Pod). */}}
+{{/* The Service of a component that the API server calls. Takes a dict: root, component, port (its name in the Pod). */}}
 {{- define "kruntimes.calledService" -}}
 apiVersion: v1
 kind: Service

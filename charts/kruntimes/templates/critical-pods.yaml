@@ -1,5 +1,5 @@
-{{- /* Where a ResourceQuota of kube-system keeps the classes system-* for itself, as on GKE, a namespace needs one of its own to have Pods of
-them. Elsewhere it changes nothing. */ -}}
+{{- /* Some clusters, such as GKE, only allow the system-* PriorityClasses in namespaces that have a matching ResourceQuota. On other
+clusters, this quota has no effect. */ -}}
 {{- $classes := list }}
 {{- $parts := list .Values.scheduler .Values.controller .Values.webhook }}
 {{- range list .Values.runExtensionAPI .Values.console }}

@@ -2,8 +2,8 @@
 {{- $name := include "kruntimes.fullname" . }}
 {{- $labels := include "kruntimes.labels" (dict "root" . "component" "flow-control") }}
 {{- if .Values.runExtensionAPI.enabled }}
-# The API server does not know `session` as a request that lasts: each would hold a seat of its priority level for life, and
-# a few hundred of them would keep everybody else waiting. The run-extension-api has its own limit.
+# The API server does not treat `session` as a long-running request. Each open session would count against the concurrency limit
+# of its priority level, and a few hundred would block other clients. The extension API server enforces a separate limit.
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:
@@ -18,7 +18,7 @@ spec:
       resourceRules:
         - { apiGroups: [sessions.kruntimes.io], resources: [runs/session], verbs: [get], namespaces: ["*"] }
 {{- end }}
-{{- /* As Kubernetes does for its own scheduler and controllers: a flood of other ServiceAccounts costs them no Lease. */}}
+{{- /* Kubernetes does the same for its scheduler and controllers, so that a flood of other requests cannot make them lose their Lease. */}}
 {{- range list (list "leader-election" 250 "coordination.k8s.io") (list "workload-high" 950 "*") }}
 ---
 apiVersion: flowcontrol.apiserver.k8s.io/v1

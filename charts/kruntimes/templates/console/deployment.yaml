@@ -4,11 +4,11 @@
 {{- $ports := list (dict "name" "https" "containerPort" 8443) }}
 {{- $tls := dict "name" "tls" "secret" (dict "secretName" (include "kruntimes.console.tlsSecret" .)) }}
 {{- $session := dict "name" "session" "secret" (dict "secretName" (include "kruntimes.console.sessionSecret" .)) }}
-{{- /* Kubernetes keeps it in every namespace: the authority of the API server. */}}
+{{- /* Kubernetes publishes the API server's CA in every namespace. */}}
 {{- $ca := dict "name" "ca" "configMap" (dict "name" "kube-root-ca.crt") }}
 {{- $volumes := list $tls $session $ca }}
 {{- if $oidc.issuerURL }}
-{{- $id := required "console.oidc.clientID is missing: name the client that the issuer knows" $oidc.clientID }}
+{{- $id := required "console.oidc.clientID is required when console.oidc.issuerURL is set: use the ID of the client that you registered with the issuer" $oidc.clientID }}
 {{- $args = concat $args (list (printf "--oidc-issuer-url=%s" $oidc.issuerURL) (printf "--oidc-client-id=%s" $id) (printf "--oidc-scopes=%s" (join "," $oidc.scopes))) }}
 {{- with $oidc.authParams }}
 {{- $params := list }}

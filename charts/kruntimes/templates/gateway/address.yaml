@@ -5,7 +5,7 @@
 {{- if and (not $ca) (not .Values.gateway.tls.existingSecret) (eq .Values.webhook.tls.source "chart") }}
 {{- $ca = (include "kruntimes.chartTls" . | fromJson).ca }}
 {{- end }}
-# Where everybody who may log in to the cluster finds the gateway: krt and the SDKs read it.
+# Publishes the gateway's address to all authenticated users. krt and the SDKs read it.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -5,7 +5,7 @@
 - apiGroups: [kruntimes.io]
   resources: [actions]
   verbs: [list, watch]
-# Children of workflows and their end, finalizers and TTLs. Not persistentworkspaces/use.
+# To create and terminate the children of workflows, and to handle finalizers and TTLs. Excludes persistentworkspaces/use.
 - apiGroups: [kruntimes.io]
   resources: [runs, persistentworkspaces, workflowruns]
   verbs: [create, patch, delete]
@@ -15,7 +15,7 @@
 - apiGroups: [kruntimes.io]
   resources: [runs/status, runtimes/status, persistentworkspaces/status, workflows/status, actions/status, workflowruns/status, workflowactions/status]
   verbs: [update]
-# To be named as an owner that waits for what it owns; asked for where OwnerReferencesPermissionEnforcement is on.
+# Required to set blockOwnerDeletion on clusters that enable OwnerReferencesPermissionEnforcement.
 - apiGroups: [kruntimes.io]
   resources: [runtimes/finalizers, workflowruns/finalizers]
   verbs: [update]
@@ -28,7 +28,7 @@
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, patch]
-# What Pods of Runtimes need beside them. delete: when the last Pod of a deleted Runtime is gone.
+# The objects that Runtime Pods depend on. They are deleted after the last Pod of a deleted Runtime.
 - apiGroups: [""]
   resources: [serviceaccounts]
   verbs: [list, watch, create, patch, delete]
@@ -38,7 +38,7 @@
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [rolebindings]
   verbs: [list, watch, create, patch, delete]
-# Bindings of agents only: to no other role. It is read to be named as an owner of their identities.
+# The controller can only bind the agent role. It reads the role to set it as an owner of the agents' identities.
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [clusterroles]
   resourceNames: [{{ include "kruntimes.agentRole" . }}]

@@ -1,9 +1,9 @@
 {{- define "kruntimes.gateway.rules" -}}
-# To know where functions and sessions are.
+# To find the endpoints of functions and sessions.
 - apiGroups: [kruntimes.io]
   resources: [runs]
   verbs: [get, list, watch]
-# Who calls, and whether they may. Tasks are submitted and read with the token of the caller.
+# To authenticate and authorize callers. Tasks are submitted and read with the caller's token.
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
   verbs: [create]

@@ -2,14 +2,14 @@
 - apiGroups: [""]
   resources: [pods/log]
   verbs: [get]
-# list, and Leases: to find an agent that reads a kept log, with its address and certificate.
+# Listing Pods and reading Leases finds the address and certificate of an agent that can read a stored log.
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list]
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [get]
-# Watched one by one, while somebody follows a Run: to know where it is, and when it has ended.
+# A Run is watched while a client follows its log, to learn which Pod it is on and when it finishes.
 - apiGroups: [kruntimes.io]
   resources: [runs]
   verbs: [get, list, watch]
@@ -21,7 +21,7 @@
 {{- end }}
 {{- end -}}
 {{- define "kruntimes.extensionApi.ownRules" -}}
-# To warn of the end of its certificate.
+# To warn when the certificate is about to expire.
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]
@@ -35,7 +35,7 @@
 ---
 {{ include "kruntimes.callerKeys" $api }}
 ---
-# How the API server proves itself: the role is Kubernetes' own.
+# This built-in Kubernetes role allows reading the configuration that authenticates the API server.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:

@@ -1,6 +1,6 @@
 {{- if .Values.rbac.aggregateToDefaultRoles }}
 {{- $labels := include "kruntimes.labels" (dict "root" . "component" "users") }}
-# What people with the roles view, edit and admin of a namespace may do with our kinds.
+# Permissions on kruntimes resources for users who have the view, edit or admin role in a namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

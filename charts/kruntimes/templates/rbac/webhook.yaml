@@ -10,7 +10,7 @@
   verbs: [create]
 {{- end -}}
 {{- define "kruntimes.webhook.eventRules" -}}
-# To warn of the end of its certificate.
+# To warn when the certificate is about to expire.
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]

@@ -3,12 +3,12 @@
 {{- $groups := list "logs.kruntimes.io" "sessions.kruntimes.io" }}
 {{- range $groups }}
 {{- $name := printf "v1alpha1.%s" . }}
-{{- $there := lookup "apiregistration.k8s.io/v1" "APIService" "" $name }}
-{{- if $there }}
-{{- $annotations := $there.metadata.annotations | default dict }}
+{{- $existing := lookup "apiregistration.k8s.io/v1" "APIService" "" $name }}
+{{- if $existing }}
+{{- $annotations := $existing.metadata.annotations | default dict }}
 {{- $owner := printf "%s/%s" (index $annotations "meta.helm.sh/release-namespace" | default "") (index $annotations "meta.helm.sh/release-name" | default "") }}
 {{- if ne $owner (printf "%s/%s" $.Release.Namespace $.Release.Name) }}
-{{- fail (printf "APIService %s belongs to %s: exactly one release of a cluster may own it. Set runExtensionAPI.enabled=false for this release; logs of its Runs are served by that one" $name (eq $owner "/" | ternary "no Helm release" (printf "release %s" $owner))) }}
+{{- fail (printf "APIService %s belongs to %s: only one release in a cluster can own it. Set runExtensionAPI.enabled=false for this release. The existing APIService serves the logs of all Runs" $name (eq $owner "/" | ternary "no Helm release" (printf "release %s" $owner))) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -37,7 +37,7 @@ metadata:
 spec:
   group: {{ . }}
   version: v1alpha1
-  # The lowest there is in practice: `kubectl get runs` means those of kruntimes.io.
+  # A low priority, so that `kubectl get runs` resolves to the kruntimes.io group.
   groupPriorityMinimum: 100
   versionPriority: 100
   {{- with $caBundle }}

@@ -6,7 +6,7 @@
 {{- $ports := list (dict "name" "api" "containerPort" 8443) }}
 {{- $volumes := list (dict "name" "tls" "secret" (dict "secretName" (include "kruntimes.extensionApi.secret" .))) }}
 {{- $mounts := list (dict "name" "tls" "mountPath" "/tls" "readOnly" true) }}
-{{- /* Long enough for the API server to hear that this replica is going. */}}
+{{- /* Gives the API server time to learn that this replica is terminating. */}}
 {{- $preStop := dict "sleep" (dict "seconds" 5) }}
 {{- include "kruntimes.deployment" (dict "root" . "component" "run-extension-api" "valuesKey" "runExtensionAPI" "args" $args "ports" $ports "volumes" $volumes "volumeMounts" $mounts "preStop" $preStop) }}
 {{- end }}

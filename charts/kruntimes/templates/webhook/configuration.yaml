@@ -20,7 +20,7 @@ data:
 {{ include "kruntimes.chartTlsSecret" (dict "root" . "component" "webhook") }}
 ---
 {{- else if eq $source "secret" }}
-{{- $caBundle = required "webhook.tls.caBundle is missing: the PEM of the authority that signed the certificate in webhook.tls.existingSecret" .Values.webhook.tls.caBundle | b64enc }}
+{{- $caBundle = required "webhook.tls.caBundle is required when webhook.tls.source is secret: set it to the PEM certificate of the CA that signed the certificate in webhook.tls.existingSecret" .Values.webhook.tls.caBundle | b64enc }}
 {{- end }}
 {{- if include "kruntimes.hasControlPlane" . }}
 apiVersion: admissionregistration.k8s.io/v1
@@ -41,10 +41,10 @@ webhooks:
 {{- end }}
 {{- $changed := dict "name" "spec-changed" "expression" "request.operation == 'CREATE' || object.spec != oldObject.spec" }}
 {{- $inWorkspace := "request.resource.resource == 'runs' && has(object.spec.workspace)" }}
-{{- /* The controller judges these again, so they may pass while the webhook is away. */}}
-{{- $judgedAgain := list "workflows" "actions" "workflowruns" "workflowactions" }}
+{{- /* The controller validates these again, so they can be admitted while the webhook is unavailable. */}}
+{{- $revalidated := list "workflows" "actions" "workflowruns" "workflowactions" }}
 {{- $others := include "kruntimes.resources" . | splitList ", " }}
-{{- range $judgedAgain }}{{ $others = without $others . }}{{ end }}
+{{- range $revalidated }}{{ $others = without $others . }}{{ end }}
 {{- $webhooks := list
   (dict "name" "run-in-workspace.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE") "resources" (list "runs")
     "matchConditions" (list (dict "name" "in-a-workspace" "expression" $inWorkspace)))
@@ -54,7 +54,7 @@ webhooks:
   (dict "name" "schedules.kruntimes.io" "failurePolicy" "Fail" "operations" (list "CREATE" "UPDATE") "resources" (list "workflows")
     "matchConditions" (list $changed (dict "name" "has-triggers" "expression" "'on' in object.spec || 'true' in object.spec")))
   (dict "name" "workflows.kruntimes.io" "failurePolicy" "Ignore" "operations" (list "CREATE" "UPDATE")
-    "resources" $judgedAgain "matchConditions" (list $changed)) }}
+    "resources" $revalidated "matchConditions" (list $changed)) }}
 {{- range $webhooks }}
   - name: {{ .name }}
     admissionReviewVersions: [v1]
@@ -74,7 +74,7 @@ webhooks:
     matchConditions:
       {{- toYaml .matchConditions | nindent 6 }}
 {{- end }}
-{{- /* An API server is told of its certificate for mutating webhooks apart from that for validating ones. */}}
+{{- /* The API server's client certificate is configured separately for mutating and validating webhooks. */}}
 {{- if ternary (not .Values.webhook.clientCAConfigMap) .Values.webhook.trimRuns (kindIs "invalid" .Values.webhook.trimRuns) }}
 {{- $_ := set $service "path" "/trim" }}
 ---
@@ -89,7 +89,7 @@ metadata:
     cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/{{ $name }}-webhook
   {{- end }}
 webhooks:
-  # Nothing but speed depends on it.
+  # This webhook only improves performance.
   - name: trim-runs.kruntimes.io
     admissionReviewVersions: [v1]
     sideEffects: None

@@ -9,7 +9,7 @@
 {{- $volumes = append $volumes (dict "name" "client-ca" "configMap" (dict "name" .)) }}
 {{- $mounts = append $mounts (dict "name" "client-ca" "mountPath" "/client-ca" "readOnly" true) }}
 {{- end }}
-{{- /* Long enough for the API server to hear that this replica is going. */}}
+{{- /* Gives the API server time to learn that this replica is terminating. */}}
 {{- $preStop := dict "sleep" (dict "seconds" 5) }}
 {{- include "kruntimes.deployment" (dict "root" . "component" "webhook" "args" $args "ports" $ports "volumes" $volumes "volumeMounts" $mounts "preStop" $preStop) }}
 {{- end }}

@@ -1,6 +1,6 @@
 {{- if .Values.gateway.enabled }}
 {{- $gateway := dict "root" . "component" "gateway" }}
-{{- include "kruntimes.around" (merge (dict "publicPorts" (list 8443)) $gateway) }}
+{{- include "kruntimes.componentResources" (merge (dict "publicPorts" (list 8443)) $gateway) }}
 ---
 {{ include "kruntimes.calledService" (merge (dict "port" "https") $gateway) }}
 {{- if not .Values.gateway.tls.existingSecret }}

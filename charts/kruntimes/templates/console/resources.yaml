@@ -1,6 +1,6 @@
 {{- if .Values.console.enabled }}
 {{- $console := dict "root" . "component" "console" }}
-{{- include "kruntimes.around" (merge (dict "publicPorts" (list 8443)) $console) }}
+{{- include "kruntimes.componentResources" (merge (dict "publicPorts" (list 8443)) $console) }}
 ---
 {{ include "kruntimes.calledService" (merge (dict "port" "https") $console) }}
 {{- if not .Values.console.tls.existingSecret }}

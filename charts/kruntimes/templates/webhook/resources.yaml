@@ -1,5 +1,5 @@
 {{- if include "kruntimes.hasControlPlane" . }}
-{{- include "kruntimes.around" (dict "root" . "component" "webhook" "openPorts" (list 9443)) }}
+{{- include "kruntimes.componentResources" (dict "root" . "component" "webhook" "openPorts" (list 9443)) }}
 ---
 {{ include "kruntimes.calledService" (dict "root" . "component" "webhook" "port" "webhook") }}
 {{- end }}

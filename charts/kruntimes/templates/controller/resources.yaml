@@ -1,0 +1,3 @@
+{{- if include "kruntimes.hasControlPlane" . }}
+{{- include "kruntimes.componentResources" (dict "root" . "component" "controller") }}
+{{- end }}

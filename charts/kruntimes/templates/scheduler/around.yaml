@@ -1,3 +1,0 @@
-{{- if include "kruntimes.hasControlPlane" . }}
-{{- include "kruntimes.around" (dict "root" . "component" "scheduler") }}
-{{- end }}
