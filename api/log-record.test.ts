@@ -50,7 +50,7 @@ test("the largest message fits a line with the largest other fields", () => {
 });
 
 test("a message that does not fit is refused, counted in bytes after escaping", () => {
-  expect(() => encodeRecord({ ...base, message: "ö".repeat(maxLineBytes / 2) })).toThrow(/over 16383; cut its message/);
+  expect(() => encodeRecord({ ...base, message: "ö".repeat(maxLineBytes / 2) })).toThrow(/exceeds the limit of 16383/);
   expect(() => encodeRecord({ ...base, message: "\u0001".repeat(4000) })).toThrow(RangeError);
 });
 

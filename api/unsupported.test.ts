@@ -53,7 +53,7 @@ test("the path names the very job and step", () => {
   expect(unsupported("Workflow", workflow)).toMatchObject([{ path: "spec.jobs.build-it.snapshot" }]);
   const action = { metadata: { uid: "uid", name: "a" }, spec: { steps: [{ run: "true" }, { suspend: {} }] } };
   expect(unsupported("Action", action).map(formatFieldError)).toEqual([
-    "spec.steps[1].suspend: not supported. A gate stands in a job, not in an Action.",
+    "spec.steps[1].suspend: not supported. An Action cannot contain a gate. Move the gate to the job.",
   ]);
 });
 
@@ -73,7 +73,7 @@ test("every key that is declared only to be refused has an entry", () => {
 });
 
 function refusedFields(node: Structural, path: string): string[] {
-  if (node.description === "Not supported; refused at creation.") return [path];
+  if (node.description === "Not supported. An object that sets this field is rejected.") return [path];
   return [
     ...Object.entries(node.properties ?? {}).flatMap(([name, member]) => refusedFields(member, `${path}.${name}`)),
     ...(node.additionalProperties ? refusedFields(node.additionalProperties, `${path}.*`) : []),

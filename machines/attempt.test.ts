@@ -117,7 +117,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       ...atWork,
       "Executing",
       "Salvaging collect",
-      "Reporting report Failed exit code 3; its outputs are not recorded: outputs line 1: no",
+      "Reporting report Failed exit code 3; its outputs were not recorded: outputs line 1: no",
     ],
   },
   "artifacts that cannot be stored do not take the outputs away": {

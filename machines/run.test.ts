@@ -56,7 +56,7 @@ test("three small writes make a Run: assigned, claimed, ended", () => {
     artifactRefs: [],
     now: t0 + 1510.5,
   });
-  const message = "the program ended with exit code 0";
+  const message = "the program exited with code 0";
   const at = { reason: "Completed", message, lastTransitionTime: "2026-07-06T12:00:01.510500Z" };
   expect(done).toEqual({
     ...running,
@@ -112,7 +112,7 @@ test("a failure that is retried goes back to Pending with its history, its reaso
   expect(back).toMatchObject({
     phase: "Pending",
     reason: "BackingOff",
-    message: "attempt 1 of 3 failed (ExitNonZero: exit code 3); the next one starts after 2026-07-06T12:00:03.000000Z",
+    message: "attempt 1 of 3 failed (ExitNonZero: exit code 3); the next attempt starts after 2026-07-06T12:00:03.000000Z",
     attempt: 1,
     assignmentEpoch: 1,
     nextAttemptTime: "2026-07-06T12:00:03.000000Z",

@@ -113,7 +113,7 @@ test("faults of a schema are found", () => {
 
 test("a schema keyword that CRDs do not have is refused where it stands", () => {
   const schema = Type.Object({ list: Type.Array(Type.Object({ id: Type.String({ contentEncoding: "base64" }) })) });
-  expect(() => structural(schema)).toThrow("$.list[].id: a structural schema has no contentEncoding");
+  expect(() => structural(schema)).toThrow("$.list[].id: a structural schema must not contain contentEncoding");
 });
 
 test("nothing of TypeBox is left, and the order is that of the source", () => {

@@ -200,7 +200,7 @@ test("a spec that is nested beyond all reason is refused before anything walks t
   let value: unknown = 1;
   for (let level = 0; level < 100_000; level++) value = level % 2 === 0 ? [value] : { a: value };
   const deep = { ...run({}), spec: { ...run({}).spec, affinity: value } } as Run;
-  const refused = [{ path: "spec", message: expect.stringContaining("stand in each other") }];
+  const refused = [{ path: "spec", message: expect.stringContaining("levels deep") }];
   expect(validateCreate("Run", deep)).toMatchObject(refused);
   expect(validateUpdate("Run", run({}), deep)).toMatchObject(refused);
 });

@@ -25,7 +25,7 @@ const unsupported: Record<string, { machine: Parameters<typeof describe>[0]; wan
       initial: "A",
       states: { A: { description, on: { GO: { description } } } },
     }),
-    want: "m: A GO names no writer",
+    want: "m: A GO does not specify a writer",
   },
   "a transition without a description": {
     machine: base.createMachine({
@@ -69,7 +69,7 @@ const unsupported: Record<string, { machine: Parameters<typeof describe>[0]; wan
       initial: "A",
       states: { A: { type: "final", description } },
     }),
-    want: "m: A is final; states are atomic",
+    want: "m: A is final; states must be atomic",
   },
   "a nested state": {
     machine: base.createMachine({
@@ -79,7 +79,7 @@ const unsupported: Record<string, { machine: Parameters<typeof describe>[0]; wan
       initial: "A",
       states: { A: { description, initial: "B", states: { B: { description } } } },
     }),
-    want: "m: A is compound; states are atomic",
+    want: "m: A is compound; states must be atomic",
   },
   "a transition without an event": {
     machine: base.createMachine({
@@ -99,7 +99,7 @@ const unsupported: Record<string, { machine: Parameters<typeof describe>[0]; wan
       initial: "A",
       states: { A: { description, after: { 1000: { target: "B" } } }, B: { description } },
     }),
-    want: "m: A has timers or actors; charts are pure",
+    want: "m: A has timers or actors; statecharts must be pure",
   },
   "an entry action": {
     machine: base.createMachine({
@@ -162,5 +162,5 @@ test("effects are found by the names of emitted actions", () => {
 });
 
 test("a chart that is not listed is named with those that are", () => {
-  expect(() => lifecycle("nonsense")).toThrow('no statechart "nonsense"; there are run, attempt');
+  expect(() => lifecycle("nonsense")).toThrow('unknown statechart "nonsense"; the statecharts are run, attempt');
 });

@@ -14,6 +14,6 @@ test("a state has the transitions of all its parents, and of no other", () => {
 
 test("an event of a state and of its parent is refused", () => {
   expect(() => flatten({ on: { GO: "A" }, states: { A: { on: { GO: "A" } } } })).toThrow(
-    "A and its parent both take GO",
+    "A and its parent both handle GO",
   );
 });

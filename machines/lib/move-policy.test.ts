@@ -36,5 +36,5 @@ test("reopening is an edge of its own, and raises the attempt", () => {
 
 test("a name that is no word is refused before it becomes CEL", () => {
   const moves = { "It's": [] };
-  expect(() => moveCheck({ agent: { moves, reopens: {} } })).toThrow("is no name of a state or a writer");
+  expect(() => moveCheck({ agent: { moves, reopens: {} } })).toThrow("is not a valid state or writer name");
 });

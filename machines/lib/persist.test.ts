@@ -7,32 +7,32 @@ const refused: Record<string, { status: unknown; error: string; want: string }> 
   "a phase that this version does not know": {
     status: { phase: "Paused" },
     error: "UnknownPhaseError",
-    want: 'status.phase "Paused" is no state of the run chart (Pending, Scheduled, Running, Ready, Finalizing, Succeeded, Failed, Timeout, Cancelled); a newer version wrote it',
+    want: 'status.phase "Paused" is not a state of the run statechart (Pending, Scheduled, Running, Ready, Finalizing, Succeeded, Failed, Timeout, Cancelled); a newer version wrote it',
   },
   "no phase": {
     status: {},
     error: "MalformedStatusError",
-    want: "status.phase of the run chart must be a text, found undefined",
+    want: "status.phase of the run statechart must be a string, found undefined",
   },
   "no object": {
     status: "Running",
     error: "MalformedStatusError",
-    want: 'status of the run chart must be an object, found "Running"',
+    want: 'status of the run statechart must be an object, found "Running"',
   },
   "a count that is no number": {
     status: { phase: "Running", attempt: "1" },
     error: "MalformedStatusError",
-    want: 'status.attempt of the run chart must be a whole number, 0 or more, found "1"',
+    want: 'status.attempt of the run statechart must be a non-negative integer, found "1"',
   },
   "a time that is no time": {
     status: { phase: "Pending", nextAttemptTime: "soon" },
     error: "MalformedStatusError",
-    want: 'status.nextAttemptTime of the run chart must be an RFC 3339 time, found "soon"',
+    want: 'status.nextAttemptTime of the run statechart must be an RFC 3339 time, found "soon"',
   },
   "conditions without a status": {
     status: { phase: "Pending", conditions: [{ type: "Scheduled" }] },
     error: "MalformedStatusError",
-    want: "status.conditions of the run chart must be a list of conditions with type, status, reason, message and lastTransitionTime",
+    want: "status.conditions of the run statechart must be a list of conditions with type, status, reason, message and lastTransitionTime",
   },
 };
 
@@ -48,7 +48,7 @@ test.each(Object.entries(refused))("%s is refused", (_, { status, error, want })
 test("a step without a name is refused", () => {
   const nameless: unknown = { phase: "Waiting" };
   expect(() => restoreStep(nameless as Parameters<typeof restoreStep>[0])).toThrow(
-    "status.name of the step chart must be a text, found undefined",
+    "status.name of the step statechart must be a string, found undefined",
   );
 });
 

@@ -67,7 +67,7 @@ test("an event that only asks for something is asked once, and the status is not
 test("an observer that never ends is reported with its events", () => {
   const run = () => settle({ machine: counter, snapshot: start, observe: () => add });
   expect(run).toThrow(UnsettledError);
-  expect(run).toThrow(/the counter machine does not settle: (ADD, ){8}ADD;/);
+  expect(run).toThrow(/the counter statechart does not settle: (ADD, ){8}ADD;/);
 });
 
 test("as many events as are allowed are no error", () => {

@@ -46,7 +46,7 @@ test("the rule has the form that the API server was tried with", () => {
       "'Running': ['Running', 'Failed'], 'Failed': ['Failed']}[oldSelf.value().phase] || " +
       "(oldSelf.value().phase in {'Failed': ['Running']} && self.phase in {'Failed': ['Running']}[oldSelf.value().phase] " +
       "&& self.attempt == oldSelf.value().attempt + 1)",
-    message: "phase may only move along the reopening statechart (docs/statecharts/reopening.md)",
+    message: "this phase transition is not allowed by the reopening statechart (see docs/statecharts/reopening.md)",
     fieldPath: ".phase",
     reason: "FieldValueForbidden",
     optionalOldSelf: true,
@@ -68,7 +68,7 @@ test("a writer moves along its own edges only", () => {
 
 test("a state whose name is no word cannot get into a rule", () => {
   const states = [{ name: "It's", description: "", tags: [] }];
-  expect(() => transitionRule({ ...reopening, states })).toThrow(`"It's" is no state name`);
+  expect(() => transitionRule({ ...reopening, states })).toThrow(`"It's" is not a valid state name`);
 });
 
 /** Reachability once more, by repeated composition of the relation instead of a search. */
