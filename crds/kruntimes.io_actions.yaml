@@ -24,7 +24,7 @@ spec:
         - name: Valid
           type: string
           jsonPath: .status.conditions[?(@.type=="Valid")].status
-          description: Whether it compiles.
+          description: Whether the Action is valid.
         - name: Steps
           type: integer
           jsonPath: .status.steps
@@ -32,12 +32,12 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since the object was created.
       subresources:
         status: {}
       schema:
         openAPIV3Schema:
-          description: An Action is a row of steps that jobs use by name.
+          description: An Action is a reusable sequence of steps that jobs run with `uses`.
           type: object
           required:
             - spec
@@ -51,20 +51,20 @@ spec:
             metadata:
               type: object
             spec:
-              description: Steps that jobs use by name.
+              description: Reusable steps that a job can run with `uses`.
               type: object
               required:
                 - steps
               properties:
                 inputs:
-                  description: Inputs.
+                  description: Inputs that a caller can provide, by name.
                   type: object
                   maxProperties: 64
                   additionalProperties:
                     type: object
                     properties:
                       type:
-                        description: Type of the value.
+                        description: Type of the input.
                         type: string
                         enum:
                           - string
@@ -73,13 +73,13 @@ spec:
                           - choice
                         default: string
                       required:
-                        description: Must be given.
+                        description: Whether the caller must provide the input.
                         type: boolean
                       default:
-                        description: Value when it is not given.
+                        description: Value to use if the caller does not provide the input.
                         x-kubernetes-preserve-unknown-fields: true
                       options:
-                        description: Values of a choice.
+                        description: Allowed values for an input of type `choice`.
                         type: array
                         maxItems: 64
                         x-kubernetes-list-type: atomic
@@ -87,14 +87,14 @@ spec:
                           type: string
                           maxLength: 8192
                       description:
-                        description: Meaning.
+                        description: Human-readable description of the input.
                         type: string
                         maxLength: 1024
                       deprecationMessage:
-                        description: Not supported; refused at creation.
+                        description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                 outputs:
-                  description: Outputs.
+                  description: Outputs that are returned to the caller, by name.
                   type: object
                   maxProperties: 64
                   additionalProperties:
@@ -103,21 +103,21 @@ spec:
                       - value
                     properties:
                       value:
-                        description: Expression over jobs (Workflow) or steps (Action).
+                        description: Expression that computes the output from the jobs of a Workflow or the steps of an Action.
                         type: string
                         maxLength: 8192
                       description:
-                        description: Meaning.
+                        description: Human-readable description of the output.
                         type: string
                         maxLength: 1024
                 env:
-                  description: Environment variables; texts, numbers, true or false.
+                  description: Environment variables. Each value can be a string, a number or a boolean.
                   type: object
                   maxProperties: 256
                   additionalProperties:
                     x-kubernetes-preserve-unknown-fields: true
                 steps:
-                  description: Steps; each has `run`.
+                  description: Steps of the Action. Each step must have `run`.
                   type: array
                   minItems: 1
                   maxItems: 128
@@ -129,49 +129,49 @@ spec:
                         message: exactly one of run, uses and suspend must be set
                     properties:
                       id:
-                        description: What the step is known by in its job.
+                        description: Identifier of the step, unique within its job.
                         type: string
                         pattern: ^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
                         maxLength: 63
                       name:
-                        description: "Without `id`, what the step is known by: this, without spaces."
+                        description: Name of the step. If `id` is not set, the identifier is derived from this name and contains no spaces.
                         type: string
                         maxLength: 256
                       if:
-                        description: Runs only if this expression holds.
+                        description: Condition under which the job or step runs, as an expression or a boolean.
                         x-kubernetes-preserve-unknown-fields: true
                       env:
-                        description: Environment variables; texts, numbers, true or false.
+                        description: Environment variables. Each value can be a string, a number or a boolean.
                         type: object
                         maxProperties: 256
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
                       timeout:
-                        description: Longest time of the step.
+                        description: Maximum duration of the step.
                         type: string
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         maxLength: 32
                       continue-on-error:
-                        description: A failure of this step is no failure of the job.
+                        description: If true, a failure of this step does not fail the job.
                         x-kubernetes-preserve-unknown-fields: true
                       retry:
-                        description: Repeat after a failure.
+                        description: How to retry after a failure.
                         type: object
                         required:
                           - attempts
                         properties:
                           attempts:
-                            description: Attempts in all.
+                            description: Maximum number of attempts, including the first.
                             type: integer
                             minimum: 1
                             maximum: 100
                           backoff:
-                            description: Delay before the second attempt (default 1s); doubles each time, at most 60s.
+                            description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
                             type: string
                             pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                       artifacts:
-                        description: Artifacts of earlier jobs.
+                        description: Artifacts of earlier jobs to download before the step starts.
                         type: array
                         maxItems: 32
                         x-kubernetes-list-type: atomic
@@ -182,17 +182,17 @@ spec:
                             - path
                           properties:
                             from:
-                              description: "`jobs.JOB.artifacts.NAME` of a job in `needs`, or `jobs.JOB.artifacts` for all that it has."
+                              description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job.
                               type: string
                               pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$
                               maxLength: 512
                             pattern:
-                              description: "With `jobs.JOB.artifacts`: only those whose name fits. `*` is any text, `?` one character."
+                              description: Downloads only the artifacts whose names match this pattern, when `from` is `jobs.JOB.artifacts`. `*` matches any string, and `?` matches one character.
                               type: string
                               minLength: 1
                               maxLength: 512
                             path:
-                              description: Where to put it, below the working directory; for several their directory.
+                              description: Destination path, relative to the working directory. For several artifacts, this is the directory that receives them.
                               type: string
                               pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                               minLength: 1
@@ -203,54 +203,54 @@ spec:
                         minLength: 1
                         maxLength: 262144
                       shell:
-                        description: Shell of `run`.
+                        description: Shell that executes the `run` script.
                         type: string
                         maxLength: 63
                       working-directory:
-                        description: Where scripts run, from the directory of the job; may have expressions.
+                        description: Directory in which scripts run, relative to the job's directory. Can contain expressions.
                         type: string
                         maxLength: 1024
                       uses:
-                        description: Action to run.
+                        description: Name of the Action to run.
                         type: string
                         minLength: 1
                         maxLength: 253
                       with:
-                        description: Inputs of what `uses` names.
+                        description: Inputs to pass to the Action or Workflow in `uses`.
                         type: object
                         maxProperties: 64
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
                       suspend:
-                        description: "A gate: waits for a Resume."
+                        description: Makes the step a gate, which pauses the job until it is resumed.
                         type: object
                         properties:
                           duration:
-                            description: Resumes by itself after this time.
+                            description: Time after which the gate resumes automatically.
                             type: string
                             pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                           message:
-                            description: What is waited for.
+                            description: Message that explains what the gate is waiting for.
                             type: string
                             maxLength: 1024
                           outputs:
-                            description: Values that a Resume supplies.
+                            description: Outputs of the gate, by name. A Resume action supplies their values.
                             type: object
                             maxProperties: 64
                             additionalProperties:
                               type: object
                               properties:
                                 default:
-                                  description: Value without a supplied one.
+                                  description: Value to use if the Resume action does not supply one.
                                   type: string
                                   maxLength: 8192
                                 description:
-                                  description: Meaning.
+                                  description: Human-readable description of the output.
                                   type: string
                                   maxLength: 1024
                                 options:
-                                  description: Allowed values.
+                                  description: Values that are allowed for the output.
                                   type: array
                                   maxItems: 64
                                   x-kubernetes-list-type: atomic
@@ -258,34 +258,34 @@ spec:
                                     type: string
                                     maxLength: 8192
                       timeout-minutes:
-                        description: "`timeout`, in minutes."
+                        description: Timeout in minutes. This is an alternative to `timeout`.
                         type: number
                         minimum: 0
                         maximum: 525600
                       args:
-                        description: Not supported; refused at creation.
+                        description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                 runs:
-                  description: Not supported; refused at creation.
+                  description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
                 name:
-                  description: Not supported; refused at creation.
+                  description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
                 author:
-                  description: Not supported; refused at creation.
+                  description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
                 description:
-                  description: Not supported; refused at creation.
+                  description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
                 branding:
-                  description: Not supported; refused at creation.
+                  description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
             status:
-              description: Whether it compiles.
+              description: Observed state of the Action, including whether it is valid.
               type: object
               properties:
                 observedGeneration:
-                  description: The generation that this status was computed from.
+                  description: Generation of the object that this status reflects.
                   type: integer
                   format: int64
                 steps:
@@ -293,7 +293,7 @@ spec:
                   type: integer
                   minimum: 0
                 conditions:
-                  description: Conditions for waiting and trouble.
+                  description: Conditions that describe the current state of the object.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
@@ -309,28 +309,28 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: Type of the condition.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds.
+                        description: Status of the condition.
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       reason:
-                        description: One word from the reasons registry.
+                        description: Machine-readable reason for the condition's status. Run `krt explain REASON` for details.
                         type: string
                         maxLength: 1024
                       message:
-                        description: A sentence for people.
+                        description: Human-readable details about the condition.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
-                        description: When the status last changed.
+                        description: Time at which the condition's status last changed.
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: Generation the condition was set for.
+                        description: Generation of the object for which the condition was set.
                         type: integer

@@ -26,23 +26,23 @@ spec:
         - name: Image
           type: string
           jsonPath: .spec.template.spec.containers[0].image
-          description: Image of the container `runtime`.
+          description: Image of the `runtime` container.
         - name: Ready
           type: integer
           jsonPath: .status.readyReplicas
-          description: Pods that take Runs.
+          description: Number of Pods that are ready to accept Runs.
         - name: Replicas
           type: integer
           jsonPath: .spec.replicas
-          description: Pods that are wanted.
+          description: Desired number of Pods.
         - name: Active
           type: integer
           jsonPath: .status.activeRuns
-          description: Runs on the Pods now.
+          description: Number of Runs that are currently on the Pods.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since the object was created.
       subresources:
         status: {}
         scale:
@@ -51,7 +51,7 @@ spec:
           labelSelectorPath: .status.selector
       schema:
         openAPIV3Schema:
-          description: "A Runtime is a pool of warm Pods that execute Runs. Runs on one Pod trust each other: a Pod is no isolation for hostile code."
+          description: A Runtime is a pool of warm Pods that execute Runs. Runs that share a Pod are not isolated from each other, so they must trust each other.
           type: object
           required:
             - spec
@@ -70,31 +70,31 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   maxLength: 40
             spec:
-              description: A pool of warm Pods.
+              description: Desired state of the pool of warm Pods.
               type: object
               required:
                 - template
               properties:
                 template:
-                  description: core/v1 PodTemplateSpec of the Pods of the pool.
+                  description: Template for the Runtime's Pods, as a core/v1 PodTemplateSpec.
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
                   required:
                     - spec
                   properties:
                     metadata:
-                      description: Labels and annotations of the Pods.
+                      description: Labels and annotations for the Pods.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     spec:
-                      description: core/v1 PodSpec.
+                      description: Specification of the Pods, as a core/v1 PodSpec.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                       required:
                         - containers
                       properties:
                         containers:
-                          description: Containers; the first is named `runtime`.
+                          description: Containers of the Pod. The first container executes Runs and must be named `runtime`.
                           type: array
                           minItems: 1
                           maxItems: 16
@@ -105,7 +105,7 @@ spec:
                               - name
                             properties:
                               name:
-                                description: Container name; the first is `runtime`.
+                                description: Name of the container. The first container must be named `runtime`.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
@@ -121,24 +121,24 @@ spec:
                     type: Injected
                   x-kubernetes-validations:
                     - rule: "!(has(self.interpreter) && has(self.command))"
-                      message: interpreter and command exclude each other
+                      message: interpreter and command are mutually exclusive
                   properties:
                     type:
-                      description: Injected puts our executor into the image; Custom images serve the gRPC contract themselves.
+                      description: How Runs are executed. With `Injected`, kruntimes adds its executor to your image. With `Custom`, the image implements the gRPC contract itself.
                       type: string
                       enum:
                         - Injected
                         - Custom
                       default: Injected
                     interpreter:
-                      description: Program for scripts without `#!`; default bash.
+                      description: Interpreter for scripts that have no shebang line. Defaults to `bash`.
                       type: string
                       enum:
                         - bash
                         - python
                         - node
                     command:
-                      description: "Instead of interpreter: the path of the script is appended to these arguments."
+                      description: Command that runs scripts, as an alternative to `interpreter`. The path of the script is appended as the last argument.
                       type: array
                       minItems: 1
                       maxItems: 32
@@ -148,35 +148,35 @@ spec:
                         minLength: 1
                         maxLength: 4096
                 replicas:
-                  description: Warm Pods.
+                  description: Number of warm Pods that Runs share.
                   type: integer
                   format: int32
                   minimum: 0
                   maximum: 1000
                   default: 1
                 isolatedPods:
-                  description: "Pods beside the replicas that serve one Run with `isolation: Pod` and are thrown away."
+                  description: "Pods that each serve a single Run with `isolation: Pod` and are then deleted. They are in addition to `replicas`."
                   type: object
                   x-kubernetes-validations:
                     - rule: "!has(self.warm) || !has(self.max) || self.warm <= self.max"
-                      message: warm must not be more than max
+                      message: warm must not be greater than max
                   properties:
                     warm:
-                      description: "Fresh ones that wait for a Run; default 0: each is started when its Run is there."
+                      description: Number of unused Pods to keep ready for new Runs. Defaults to 0, which starts each Pod on demand.
                       type: integer
                       minimum: 0
                       maximum: 1000
                     max:
-                      description: Fresh and busy ones together; default replicas and twice warm.
+                      description: Maximum number of isolated Pods, both unused and busy. Defaults to `replicas` plus twice `warm`.
                       type: integer
                       minimum: 0
                       maximum: 1000
                 capacity:
-                  description: What one Pod can hold.
+                  description: How much work each Pod can accept at the same time.
                   type: object
                   properties:
                     resources:
-                      description: "Logical capacity of each Pod; default `runs: 2`."
+                      description: "Logical resources that each Pod offers to Runs. Defaults to `runs: 2`."
                       type: object
                       maxProperties: 16
                       additionalProperties:
@@ -185,202 +185,202 @@ spec:
                           - type: integer
                           - type: string
                 workspace:
-                  description: "Volume mounted at /workspace: the members of a core/v1 VolumeSource, at most one; default emptyDir."
+                  description: Volume to mount at `/workspace`, as a core/v1 VolumeSource. At most one source can be set. Defaults to `emptyDir`.
                   type: object
                   x-kubernetes-validations:
                     - rule: "(has(self.emptyDir) ? 1 : 0) + (has(self.persistentVolumeClaim) ? 1 : 0) + (has(self.ephemeral) ? 1 : 0) + (has(self.hostPath) ? 1 : 0) + (has(self.nfs) ? 1 : 0) + (has(self.csi) ? 1 : 0) + (has(self.iscsi) ? 1 : 0) + (has(self.fc) ? 1 : 0) + (has(self.cephfs) ? 1 : 0) + (has(self.rbd) ? 1 : 0) + (has(self.glusterfs) ? 1 : 0) + (has(self.azureDisk) ? 1 : 0) + (has(self.azureFile) ? 1 : 0) + (has(self.awsElasticBlockStore) ? 1 : 0) + (has(self.gcePersistentDisk) ? 1 : 0) + (has(self.cinder) ? 1 : 0) + (has(self.vsphereVolume) ? 1 : 0) + (has(self.portworxVolume) ? 1 : 0) + (has(self.scaleIO) ? 1 : 0) + (has(self.storageos) ? 1 : 0) + (has(self.quobyte) ? 1 : 0) + (has(self.photonPersistentDisk) ? 1 : 0) + (has(self.flexVolume) ? 1 : 0) + (has(self.flocker) ? 1 : 0) <= 1"
                       message: at most one volume source may be set
                   properties:
                     emptyDir:
-                      description: core/v1 VolumeSource emptyDir.
+                      description: The emptyDir field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     persistentVolumeClaim:
-                      description: core/v1 VolumeSource persistentVolumeClaim.
+                      description: The persistentVolumeClaim field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     ephemeral:
-                      description: core/v1 VolumeSource ephemeral.
+                      description: The ephemeral field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     hostPath:
-                      description: core/v1 VolumeSource hostPath.
+                      description: The hostPath field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     nfs:
-                      description: core/v1 VolumeSource nfs.
+                      description: The nfs field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     csi:
-                      description: core/v1 VolumeSource csi.
+                      description: The csi field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     iscsi:
-                      description: core/v1 VolumeSource iscsi.
+                      description: The iscsi field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     fc:
-                      description: core/v1 VolumeSource fc.
+                      description: The fc field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     cephfs:
-                      description: core/v1 VolumeSource cephfs.
+                      description: The cephfs field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     rbd:
-                      description: core/v1 VolumeSource rbd.
+                      description: The rbd field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     glusterfs:
-                      description: core/v1 VolumeSource glusterfs.
+                      description: The glusterfs field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     azureDisk:
-                      description: core/v1 VolumeSource azureDisk.
+                      description: The azureDisk field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     azureFile:
-                      description: core/v1 VolumeSource azureFile.
+                      description: The azureFile field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     awsElasticBlockStore:
-                      description: core/v1 VolumeSource awsElasticBlockStore.
+                      description: The awsElasticBlockStore field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     gcePersistentDisk:
-                      description: core/v1 VolumeSource gcePersistentDisk.
+                      description: The gcePersistentDisk field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     cinder:
-                      description: core/v1 VolumeSource cinder.
+                      description: The cinder field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     vsphereVolume:
-                      description: core/v1 VolumeSource vsphereVolume.
+                      description: The vsphereVolume field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     portworxVolume:
-                      description: core/v1 VolumeSource portworxVolume.
+                      description: The portworxVolume field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     scaleIO:
-                      description: core/v1 VolumeSource scaleIO.
+                      description: The scaleIO field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     storageos:
-                      description: core/v1 VolumeSource storageos.
+                      description: The storageos field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     quobyte:
-                      description: core/v1 VolumeSource quobyte.
+                      description: The quobyte field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     photonPersistentDisk:
-                      description: core/v1 VolumeSource photonPersistentDisk.
+                      description: The photonPersistentDisk field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     flexVolume:
-                      description: core/v1 VolumeSource flexVolume.
+                      description: The flexVolume field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     flocker:
-                      description: core/v1 VolumeSource flocker.
+                      description: The flocker field of a core/v1 VolumeSource.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     configMap:
-                      description: Not supported; refused at creation.
+                      description: Not supported. An object that sets this field is rejected.
                       x-kubernetes-preserve-unknown-fields: true
                     secret:
-                      description: Not supported; refused at creation.
+                      description: Not supported. An object that sets this field is rejected.
                       x-kubernetes-preserve-unknown-fields: true
                     projected:
-                      description: Not supported; refused at creation.
+                      description: Not supported. An object that sets this field is rejected.
                       x-kubernetes-preserve-unknown-fields: true
                     downwardAPI:
-                      description: Not supported; refused at creation.
+                      description: Not supported. An object that sets this field is rejected.
                       x-kubernetes-preserve-unknown-fields: true
                     image:
-                      description: Not supported; refused at creation.
+                      description: Not supported. An object that sets this field is rejected.
                       x-kubernetes-preserve-unknown-fields: true
                     gitRepo:
-                      description: Not supported; refused at creation.
+                      description: Not supported. An object that sets this field is rejected.
                       x-kubernetes-preserve-unknown-fields: true
                 artifactStore:
-                  description: Where artifacts are kept. Runtimes that exchange artifacts must name the same store.
+                  description: Where artifacts are stored. Runtimes that exchange artifacts must use the same store.
                   type: object
                   x-kubernetes-validations:
                     - rule: "self.driver == 'Filesystem' ? (has(self.filesystem) && !has(self.s3)) : (has(self.s3) && !has(self.filesystem))"
-                      message: exactly the member that driver names must be set
+                      message: exactly one of filesystem and s3 must be set, and it must match driver
                   required:
                     - driver
                   properties:
                     driver:
-                      description: The kind of store.
+                      description: Type of the artifact store.
                       type: string
                       enum:
                         - Filesystem
                         - S3
                     filesystem:
-                      description: A directory on a volume.
+                      description: Stores artifacts in a directory on a volume.
                       type: object
                       required:
                         - volumeClaimName
                       properties:
                         volumeClaimName:
-                          description: Claim that holds the artifacts; shared by Runtimes that exchange them.
+                          description: Name of the PersistentVolumeClaim that holds the artifacts. Runtimes that exchange artifacts must use the same claim.
                           type: string
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           minLength: 1
                           maxLength: 253
                     s3:
-                      description: A bucket.
+                      description: Stores artifacts in an S3 bucket.
                       type: object
                       required:
                         - bucket
                       properties:
                         bucket:
-                          description: Bucket.
+                          description: Name of the bucket.
                           type: string
                           pattern: ^[^/]+$
                           minLength: 1
                           maxLength: 255
                         prefix:
-                          description: Prefix of all keys.
+                          description: Prefix for all object keys.
                           type: string
                           maxLength: 1024
                         region:
-                          description: Region; default us-east-1.
+                          description: Region of the bucket. Defaults to `us-east-1`.
                           type: string
                           maxLength: 128
                         endpoint:
-                          description: URL of a compatible server; default AWS.
+                          description: URL of an S3-compatible server. Defaults to AWS.
                           type: string
                           maxLength: 2048
                         forcePathStyle:
-                          description: Bucket in the path, not in the host name; default true with an endpoint.
+                          description: If true, the bucket name is sent in the URL path instead of the host name. Defaults to true if `endpoint` is set.
                           type: boolean
                         credentialsSecretName:
-                          description: "Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and perhaps AWS_SESSION_TOKEN; mounted into the agent only. Default: the identity of the Pod."
+                          description: Name of a Secret with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, optionally, `AWS_SESSION_TOKEN`. It is mounted only into the agent. If not set, the Pod's identity is used.
                           type: string
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           minLength: 1
                           maxLength: 253
                         caBundle:
-                          description: Authorities of the endpoint, PEM; default the public ones.
+                          description: PEM certificates of the certificate authorities (CAs) to trust for the endpoint. Defaults to the publicly trusted CAs.
                           type: string
                           maxLength: 32768
                         uploadPartSize:
-                          description: Bytes of one part; default 5 MiB.
+                          description: Size of each part of a multipart upload, in bytes. Defaults to 5 MiB.
                           type: integer
                           format: int64
                           minimum: 5242880
                         uploadConcurrency:
-                          description: Parts at a time; default 2.
+                          description: Number of parts to upload at the same time. Defaults to 2.
                           type: integer
                           minimum: 1
                           maximum: 64
                     logBudgetBytes:
-                      description: Room in the store for the compressed logs of this namespace; beyond it the oldest go. Default 256 MiB; with 0 this Runtime keeps none.
+                      description: Maximum number of bytes that the compressed logs of this namespace can use in the store. The oldest logs are deleted when the limit is exceeded. If 0, this Runtime stores no logs. Defaults to 256 MiB.
                       type: integer
                       format: int64
                       minimum: 0
@@ -396,7 +396,7 @@ spec:
                         type: string
                         maxLength: 2048
                 secrets:
-                  description: Secrets that Runs may reference; mounted into the agent only.
+                  description: Names of the Secrets that Runs may refer to. They are mounted only into the agent.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: set
@@ -406,7 +406,7 @@ spec:
                     minLength: 1
                     maxLength: 253
                 configMaps:
-                  description: ConfigMaps that Runs may reference; mounted into the agent only.
+                  description: Names of the ConfigMaps that Runs may refer to. They are mounted only into the agent.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: set
@@ -416,43 +416,43 @@ spec:
                     minLength: 1
                     maxLength: 253
                 drain:
-                  description: How Pods are replaced.
+                  description: How Pods are drained when they are replaced.
                   type: object
                   properties:
                     timeout:
-                      description: Longest time that a Pod being replaced keeps its work; default 5m.
+                      description: How long a Pod that is being replaced can continue its work. Defaults to 5m.
                       type: string
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                 port:
-                  description: Not supported; refused at creation.
+                  description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
                 daemonImage:
-                  description: Not supported; refused at creation.
+                  description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
             status:
-              description: State of the pool.
+              description: Observed state of the pool.
               type: object
               properties:
                 observedGeneration:
-                  description: The generation that this status was computed from.
+                  description: Generation of the object that this status reflects.
                   type: integer
                   format: int64
                 replicas:
-                  description: Pods of the pool.
+                  description: Number of Pods in the pool.
                   type: integer
                 readyReplicas:
-                  description: Pods that take Runs.
+                  description: Number of Pods that are ready to accept Runs.
                   type: integer
                 activeRuns:
-                  description: Runs on the Pods now.
+                  description: Number of Runs that are currently on the Pods.
                   type: integer
                 selector:
-                  description: Label selector of the Pods (scale subresource).
+                  description: Label selector for the Pods, used by the scale subresource.
                   type: string
                   maxLength: 1024
                 conditions:
-                  description: Conditions for waiting and trouble.
+                  description: Conditions that describe the current state of the object.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
@@ -468,28 +468,28 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: Type of the condition.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds.
+                        description: Status of the condition.
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       reason:
-                        description: One word from the reasons registry.
+                        description: Machine-readable reason for the condition's status. Run `krt explain REASON` for details.
                         type: string
                         maxLength: 1024
                       message:
-                        description: A sentence for people.
+                        description: Human-readable details about the condition.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
-                        description: When the status last changed.
+                        description: Time at which the condition's status last changed.
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: Generation the condition was set for.
+                        description: Generation of the object for which the condition was set.
                         type: integer

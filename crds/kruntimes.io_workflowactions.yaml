@@ -30,7 +30,7 @@ spec:
         - name: Action
           type: string
           jsonPath: .spec.action
-          description: What is asked for.
+          description: Action that is requested.
         - name: Phase
           type: string
           jsonPath: .status.phase
@@ -38,16 +38,16 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since the object was created.
         - name: Reason
           type: string
           jsonPath: .status.reason
-          description: Why, in one word.
+          description: Machine-readable reason for the current state.
           priority: 1
         - name: Message
           type: string
           jsonPath: .status.message
-          description: A sentence for people.
+          description: Human-readable details about the current state.
           priority: 1
       subresources:
         status: {}
@@ -71,13 +71,13 @@ spec:
               type: object
               x-kubernetes-validations:
                 - rule: "!has(self.resume) || self.action == 'Resume'"
-                  message: resume needs action Resume
+                  message: resume is only valid when action is Resume
                   fieldPath: .resume
                 - rule: "!has(self.stop) || self.action == 'Stop'"
-                  message: stop needs action Stop
+                  message: stop is only valid when action is Stop
                   fieldPath: .stop
                 - rule: "!has(self.retry) || self.action == 'Retry'"
-                  message: retry needs action Retry
+                  message: retry is only valid when action is Retry
                   fieldPath: .retry
                 - rule: has(self.workflowRef) == has(oldSelf.workflowRef) && (!has(self.workflowRef) || self.workflowRef == oldSelf.workflowRef)
                   message: workflowRef cannot be changed; create a new object instead
@@ -104,80 +104,80 @@ spec:
                 - action
               properties:
                 workflowRef:
-                  description: The target.
+                  description: The WorkflowRun to act on.
                   type: object
                   required:
                     - name
                   properties:
                     name:
-                      description: WorkflowRun of the same namespace.
+                      description: Name of a WorkflowRun in the same namespace.
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                     uid:
-                      description: Pins the target across reuse of its name.
+                      description: UID of the WorkflowRun. If set, the request does not apply to another WorkflowRun with the same name.
                       type: string
                       maxLength: 64
                 action:
-                  description: Suspend, Resume, Stop, Terminate or Retry; others are refused by the controller.
+                  description: "What to do: `Suspend`, `Resume`, `Stop`, `Terminate` or `Retry`. The controller rejects other values."
                   type: string
                   pattern: ^[A-Za-z]{1,63}$
                   maxLength: 63
                   x-kubernetes-validations:
                     - rule: "!(self in ['suspend', 'resume', 'stop', 'terminate', 'retry'])"
-                      message: "an action begins with a capital letter: Suspend, Resume, Stop, Terminate or Retry"
+                      message: "action must begin with a capital letter: Suspend, Resume, Stop, Terminate or Retry"
                 resume:
-                  description: Parameters of Resume.
+                  description: Parameters for the `Resume` action.
                   type: object
                   x-kubernetes-validations:
                     - rule: "!has(self.outputParameters) || has(self.nodeFieldSelector)"
-                      message: outputParameters need nodeFieldSelector
+                      message: outputParameters requires nodeFieldSelector
                   properties:
                     nodeFieldSelector:
-                      description: Field selector over jobs and steps, e.g. `name=deploy/approve`.
+                      description: Field selector that matches jobs and steps, for example `name=deploy/approve`.
                       type: string
                       maxLength: 1024
                     outputParameters:
-                      description: Values for the gate.
+                      description: Values for the outputs of the gate, by name.
                       type: object
                       maxProperties: 64
                       additionalProperties:
                         type: string
                         maxLength: 8192
                 stop:
-                  description: Parameters of Stop.
+                  description: Parameters for the `Stop` action.
                   type: object
                   properties:
                     message:
-                      description: Why.
+                      description: Human-readable explanation of why the run or gate is stopped.
                       type: string
                       maxLength: 1024
                     nodeFieldSelector:
-                      description: Field selector over jobs and steps, e.g. `name=deploy/approve`.
+                      description: Field selector that matches jobs and steps, for example `name=deploy/approve`.
                       type: string
                       maxLength: 1024
                 retry:
-                  description: Parameters of Retry.
+                  description: Parameters for the `Retry` action.
                   type: object
                   x-kubernetes-validations:
                     - rule: "!has(self.restartSuccessful) || !self.restartSuccessful || has(self.nodeFieldSelector)"
-                      message: restartSuccessful needs nodeFieldSelector
+                      message: restartSuccessful requires nodeFieldSelector
                   properties:
                     nodeFieldSelector:
-                      description: Field selector over jobs and steps, e.g. `name=deploy/approve`.
+                      description: Field selector that matches jobs and steps, for example `name=deploy/approve`.
                       type: string
                       maxLength: 1024
                     restartSuccessful:
-                      description: Also restart jobs that succeeded.
+                      description: If true, also restarts the selected jobs that succeeded.
                       type: boolean
                     inputs:
-                      description: Inputs that get another value from now on, by name.
+                      description: New values for inputs, by name. They apply to this attempt and to later attempts.
                       type: object
                       maxProperties: 64
                       x-kubernetes-preserve-unknown-fields: true
             status:
-              description: What became of it.
+              description: Observed state of the WorkflowAction.
               type: object
               default:
                 phase: Pending
@@ -185,26 +185,26 @@ spec:
                 - phase
               properties:
                 phase:
-                  description: Outcome.
+                  description: Current phase of the WorkflowAction.
                   type: string
                   enum:
                     - Pending
                     - Succeeded
                     - Failed
                 observedGeneration:
-                  description: The generation that this status was computed from.
+                  description: Generation of the object that this status reflects.
                   type: integer
                   format: int64
                 reason:
-                  description: One word from the reasons registry.
+                  description: Machine-readable reason for the current state. Run `krt explain REASON` for details.
                   type: string
                   maxLength: 63
                 message:
-                  description: A sentence for people.
+                  description: Human-readable details about the current state.
                   type: string
                   maxLength: 4096
                 causes:
-                  description: What a refusal is about, for programs.
+                  description: Machine-readable details about why the request was rejected.
                   type: array
                   maxItems: 8
                   x-kubernetes-list-type: atomic
@@ -215,35 +215,35 @@ spec:
                       - message
                     properties:
                       reason:
-                        description: "`Gate` or `GateOutput`."
+                        description: "Type of the cause: `Gate` or `GateOutput`."
                         type: string
                         maxLength: 63
                       message:
-                        description: Its name.
+                        description: Name of the gate or output.
                         type: string
                         maxLength: 256
                 completionTime:
-                  description: When it ended.
+                  description: Time at which the request was applied or rejected.
                   type: string
                   format: date-time
                 resultingWorkflow:
-                  description: "Reserved: the object that a Retry re-created."
+                  description: Reserved for future use. Refers to the WorkflowRun that a Retry recreated.
                   type: object
                   required:
                     - name
                   properties:
                     name:
-                      description: Name.
+                      description: Name of the WorkflowRun.
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                     uid:
-                      description: UID.
+                      description: UID of the WorkflowRun.
                       type: string
                       maxLength: 64
                 conditions:
-                  description: Conditions for waiting and trouble.
+                  description: Conditions that describe the current state of the object.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
@@ -259,34 +259,34 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: Type of the condition.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds.
+                        description: Status of the condition.
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       reason:
-                        description: One word from the reasons registry.
+                        description: Machine-readable reason for the condition's status. Run `krt explain REASON` for details.
                         type: string
                         maxLength: 1024
                       message:
-                        description: A sentence for people.
+                        description: Human-readable details about the condition.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
-                        description: When the status last changed.
+                        description: Time at which the condition's status last changed.
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: Generation the condition was set for.
+                        description: Generation of the object for which the condition was set.
                         type: integer
               x-kubernetes-validations:
                 - rule: "!oldSelf.hasValue() ? self.phase == 'Pending' : self.phase in {'Pending': ['Pending', 'Succeeded', 'Failed'], 'Succeeded': ['Succeeded'], 'Failed': ['Failed']}[oldSelf.value().phase]"
-                  message: phase may only move along the workflow-action statechart (docs/statecharts/workflow-action.md)
+                  message: this phase transition is not allowed by the workflow-action statechart (see docs/statecharts/workflow-action.md)
                   fieldPath: .phase
                   reason: FieldValueForbidden
                   optionalOldSelf: true

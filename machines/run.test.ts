@@ -112,7 +112,8 @@ test("a failure that is retried goes back to Pending with its history, its reaso
   expect(back).toMatchObject({
     phase: "Pending",
     reason: "BackingOff",
-    message: "attempt 1 of 3 failed (ExitNonZero: exit code 3); the next attempt starts after 2026-07-06T12:00:03.000000Z",
+    message:
+      "attempt 1 of 3 failed (ExitNonZero: exit code 3); the next attempt starts after 2026-07-06T12:00:03.000000Z",
     attempt: 1,
     assignmentEpoch: 1,
     nextAttemptTime: "2026-07-06T12:00:03.000000Z",

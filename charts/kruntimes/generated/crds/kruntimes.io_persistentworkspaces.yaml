@@ -28,11 +28,11 @@ spec:
         - name: Phase
           type: string
           jsonPath: .status.phase
-          description: Where it is in its life.
+          description: Current phase.
         - name: Runtime
           type: string
           jsonPath: .spec.runtime
-          description: The Runtime whose Pods hold it.
+          description: Runtime whose Pod holds the workspace.
         - name: Pod
           type: string
           jsonPath: .status.boundPod
@@ -40,11 +40,11 @@ spec:
         - name: In use
           type: string
           jsonPath: .status.conditions[?(@.type=="InUse")].status
-          description: Whether Runs that have not ended refer to it.
+          description: Whether unfinished Runs refer to the workspace.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since the object was created.
       selectableFields:
         - jsonPath: .spec.runtime
         - jsonPath: .status.phase
@@ -67,7 +67,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: "A directory that several Runs share. All who use it must trust each other: it is no isolation between hostile users."
+              description: Desired state of the workspace, a directory that several Runs share. A workspace does not isolate its users, so they must trust each other.
               type: object
               x-kubernetes-validations:
                 - rule: has(self.runtime) == has(oldSelf.runtime) && (!has(self.runtime) || self.runtime == oldSelf.runtime)
@@ -82,31 +82,31 @@ spec:
                 - runtime
               properties:
                 runtime:
-                  description: The Runtime whose workspace volume holds it.
+                  description: Name of the Runtime whose workspace volume holds the directory.
                   type: string
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
                 mode:
-                  description: "RuntimePodLocal: a directory on one Runtime Pod."
+                  description: How the workspace is stored. `RuntimePodLocal` is a directory on one Runtime Pod.
                   type: string
                   enum:
                     - RuntimePodLocal
                   default: RuntimePodLocal
                 ttlSecondsAfterUnused:
-                  description: Deleted after this time unused; absent means never.
+                  description: Number of seconds for which the workspace can be unused before it is deleted. If not set, it is never deleted automatically.
                   type: integer
                   format: int32
                   minimum: 0
                 cleanupPolicy:
-                  description: Retain switches the automatic deletion off.
+                  description: Whether the workspace is deleted when its TTL expires. `Retain` disables automatic deletion.
                   type: string
                   enum:
                     - DeleteAfterTTL
                     - Retain
                   default: DeleteAfterTTL
             status:
-              description: Where it is bound and how it is used.
+              description: Observed state of the workspace, including its Pod and its usage.
               type: object
               default:
                 phase: Pending
@@ -115,7 +115,7 @@ spec:
                   message: boundPodUID cannot be changed
                   fieldPath: .boundPodUID
                 - rule: "!oldSelf.hasValue() ? self.phase == 'Pending' : self.phase in {'Pending': ['Pending', 'Bound', 'Released', 'Lost'], 'Bound': ['Bound', 'Released', 'Lost'], 'Released': ['Released', 'Lost'], 'Lost': ['Lost']}[oldSelf.value().phase]"
-                  message: phase may only move along the persistent-workspace statechart (docs/statecharts/persistent-workspace.md)
+                  message: this phase transition is not allowed by the persistent-workspace statechart (see docs/statecharts/persistent-workspace.md)
                   fieldPath: .phase
                   reason: FieldValueForbidden
                   optionalOldSelf: true
@@ -123,7 +123,7 @@ spec:
                 - phase
               properties:
                 phase:
-                  description: Lost is final; a Released workspace takes no new Run.
+                  description: Current phase of the workspace. `Lost` is permanent, and a `Released` workspace does not accept new Runs.
                   type: string
                   enum:
                     - Pending
@@ -131,47 +131,47 @@ spec:
                     - Lost
                     - Released
                 observedGeneration:
-                  description: The generation that this status was computed from.
+                  description: Generation of the object that this status reflects.
                   type: integer
                   format: int64
                 reason:
-                  description: One word from the reasons registry.
+                  description: Machine-readable reason for the current state. Run `krt explain REASON` for details.
                   type: string
                   maxLength: 63
                 message:
-                  description: A sentence for people.
+                  description: Human-readable details about the current state.
                   type: string
                   maxLength: 4096
                 runtime:
-                  description: The Runtime it was bound for.
+                  description: Name of the Runtime to which the workspace was bound.
                   type: string
                   maxLength: 63
                 boundPod:
-                  description: Pod that holds the directory.
+                  description: Name of the Pod that holds the directory.
                   type: string
                   maxLength: 253
                 boundPodUID:
-                  description: UID of that Pod; never changes.
+                  description: UID of the bound Pod. It cannot change once it is set.
                   type: string
                   maxLength: 64
                 path:
-                  description: The directory in the Pod.
+                  description: Path of the directory in the Pod.
                   type: string
                   maxLength: 4096
                 boundTime:
-                  description: When it was bound; the first unused interval counts from here.
+                  description: Time at which the workspace was bound. Until a Run uses the workspace, the TTL counts from this time.
                   type: string
                   format: date-time
                 lastUsedTime:
-                  description: When the last Run that used it ended.
+                  description: Time at which the last Run that used the workspace finished.
                   type: string
                   format: date-time
                 activeRuns:
-                  description: Runs that refer to it and have not ended.
+                  description: Number of unfinished Runs that refer to the workspace.
                   type: integer
                   minimum: 0
                 conditions:
-                  description: Conditions for waiting and trouble.
+                  description: Conditions that describe the current state of the object.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
@@ -187,28 +187,28 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: Type of the condition.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds.
+                        description: Status of the condition.
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       reason:
-                        description: One word from the reasons registry.
+                        description: Machine-readable reason for the condition's status. Run `krt explain REASON` for details.
                         type: string
                         maxLength: 1024
                       message:
-                        description: A sentence for people.
+                        description: Human-readable details about the condition.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
-                        description: When the status last changed.
+                        description: Time at which the condition's status last changed.
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: Generation the condition was set for.
+                        description: Generation of the object for which the condition was set.
                         type: integer

@@ -28,37 +28,37 @@ spec:
         - name: Runtime
           type: string
           jsonPath: .spec.runtime
-          description: The Runtime that executes it.
+          description: Runtime that executes the Run.
         - name: Phase
           type: string
           jsonPath: .status.phase
-          description: Where it is in its life.
+          description: Current phase.
         - name: Reason
           type: string
           jsonPath: .status.reason
-          description: Why, in one word.
+          description: Machine-readable reason for the current state.
         - name: Pod
           type: string
           jsonPath: .status.assignedPod
-          description: Pod that it is assigned to.
+          description: Pod to which the Run is assigned.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since the object was created.
         - name: Attempt
           type: integer
           jsonPath: .status.attempt
-          description: Number of the attempt.
+          description: Number of the current attempt.
           priority: 1
         - name: Duration
           type: string
           jsonPath: .status.duration
-          description: Length of the last attempt.
+          description: Duration of the last attempt.
           priority: 1
         - name: Message
           type: string
           jsonPath: .status.message
-          description: A sentence for people.
+          description: Human-readable details about the current state.
           priority: 1
       selectableFields:
         - jsonPath: .spec.runtime
@@ -82,7 +82,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What to execute, where and how often.
+              description: Specification of what to execute, on which Runtime, and how to retry it.
               type: object
               x-kubernetes-validations:
                 - rule: has(self.runtime) == has(oldSelf.runtime) && (!has(self.runtime) || self.runtime == oldSelf.runtime)
@@ -134,22 +134,22 @@ spec:
                   fieldPath: .retryPolicy
                   reason: FieldValueForbidden
                 - rule: "!has(oldSelf.termination) || (has(self.termination) && (self.termination.mode == oldSelf.termination.mode || self.termination.mode == 'Immediate'))"
-                  message: termination cannot be taken back or weakened
+                  message: termination cannot be removed, or changed from Immediate to Drain
                   fieldPath: .termination
                 - rule: "!has(self.termination) || self.termination.mode != 'Drain' || (has(self.mode) && !has(self.mode.task))"
-                  message: Drain is for sessions and functions; use Immediate
+                  message: Drain is only valid for sessions and functions; use Immediate
                   fieldPath: .termination
                 - rule: "!has(self.source) || !has(self.source.inlinePath) || (has(self.mode) && has(self.mode.__function__))"
-                  message: inlinePath is for functions
+                  message: inlinePath is only valid for functions
                   fieldPath: .source.inlinePath
                 - rule: "!has(self.mode) || !has(self.mode.__function__) || (has(self.source) && (has(self.source.inlinePath) || has(self.source.repoURL)))"
-                  message: a function needs source.inline with source.inlinePath, or source.repoURL
+                  message: a function requires either source.inline with source.inlinePath, or source.repoURL
                   fieldPath: .source
                 - rule: "!has(self.mode) || !has(self.mode.task) || !has(self.mode.task.entrypoint) || (has(self.source) && has(self.source.repoURL))"
-                  message: entrypoint names a file of source.repoURL; leave it out for an inline script or a command
+                  message: entrypoint requires source.repoURL; omit it for an inline script or a command
                   fieldPath: .mode.task.entrypoint
                 - rule: "!has(self.mode) || !has(self.mode.task) || has(self.mode.task.args) || (has(self.source) && (has(self.source.inline) || has(self.source.repoURL)))"
-                  message: "a task needs a program: source.inline, source.repoURL, or a command in mode.task.args"
+                  message: "a task requires a program: source.inline, source.repoURL, or a command in mode.task.args"
                   fieldPath: .source
                 - rule: "!has(self.workspace) || !has(self.mode) || !has(self.mode.session)"
                   message: a session cannot use a workspace
@@ -158,37 +158,37 @@ spec:
                 - runtime
               properties:
                 runtime:
-                  description: The Runtime that executes it.
+                  description: Name of the Runtime that executes the Run.
                   type: string
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
                 source:
-                  description: Where the program comes from. Without it the arguments are the command.
+                  description: Source of the program. If not set, `mode.task.args` is run as a command.
                   type: object
                   x-kubernetes-validations:
                     - rule: "!(has(self.inline) && has(self.repoURL))"
-                      message: inline and repoURL exclude each other
+                      message: inline and repoURL are mutually exclusive
                     - rule: "!has(self.commitSHA) || has(self.repoURL)"
-                      message: commitSHA needs repoURL
+                      message: commitSHA requires repoURL
                     - rule: "!has(self.credentialsSecretName) || has(self.repoURL)"
-                      message: credentialsSecretName needs repoURL
+                      message: credentialsSecretName requires repoURL
                     - rule: "!has(self.inlinePath) || has(self.inline)"
-                      message: inlinePath needs inline
+                      message: inlinePath requires inline
                   properties:
                     inline:
-                      description: Text of the script; a first line `#!...` is honoured.
+                      description: Contents of the script. If the first line is a shebang (`#!...`), it selects the interpreter.
                       type: string
                       minLength: 1
                       maxLength: 262144
                     inlinePath:
-                      description: File name of inline function source.
+                      description: File name under which the inline source of a function is saved.
                       type: string
                       pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                       minLength: 1
                       maxLength: 4096
                     repoURL:
-                      description: Git repository (https or ssh).
+                      description: HTTPS or SSH URL of a Git repository to clone.
                       type: string
                       minLength: 1
                       maxLength: 2048
@@ -198,13 +198,13 @@ spec:
                       minLength: 1
                       maxLength: 256
                     credentialsSecretName:
-                      description: "Secret, listed by the Runtime: `username` and `password`, or `token`, for https; `ssh-privatekey` and `known_hosts` for ssh."
+                      description: Name of a Secret with Git credentials, which must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                 mode:
-                  description: How the Run executes; exactly one member.
+                  description: How the Run executes. Exactly one of `task`, `function` and `session` must be set.
                   type: object
                   default:
                     task: {}
@@ -213,21 +213,21 @@ spec:
                       message: exactly one of task, function and session must be set
                   properties:
                     task:
-                      description: Run once to the end.
+                      description: Runs the program once, to completion.
                       type: object
                       properties:
                         entrypoint:
-                          description: Script inside a Git source; default `script`.
+                          description: Path of the script to run in the Git repository. Defaults to `script`.
                           type: string
                           pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                           minLength: 1
                           maxLength: 4096
                         shared:
-                          description: Such Runs of one workspace hand each other variables and masks. What they leave running lives until the workspace has a TTL, or goes.
+                          description: Shares environment variables and masked values with the other Runs in the workspace that set this field. Processes that these Runs leave behind keep running until the workspace is given a TTL or is deleted.
                           type: object
                           properties:
                             ownEnv:
-                              description: Names in `env` that win over what earlier Runs handed on.
+                              description: Names of variables in `env` that take precedence over variables exported by earlier Runs.
                               type: array
                               maxItems: 512
                               x-kubernetes-list-type: atomic
@@ -235,18 +235,18 @@ spec:
                                 type: string
                                 maxLength: 256
                             maskedSecret:
-                              description: A Secret whose values are masked, should the Runtime list it.
+                              description: Name of a Secret whose values are masked, provided that the Runtime lists the Secret.
                               type: string
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               minLength: 1
                               maxLength: 253
                         workingDir:
-                          description: Where the program starts, from the directory of the Run.
+                          description: Directory in which the program starts, relative to the Run's directory.
                           type: string
                           minLength: 1
                           maxLength: 4096
                         args:
-                          description: Arguments of the script, or the command itself when there is no source.
+                          description: Arguments to pass to the script. If the Run has no source, this is the command and its arguments.
                           type: array
                           minItems: 1
                           maxItems: 256
@@ -255,64 +255,64 @@ spec:
                             type: string
                             maxLength: 8192
                     function:
-                      description: Stay loaded and answer calls.
+                      description: Keeps the code loaded and serves calls to a function.
                       type: object
                       required:
                         - handler
                       properties:
                         handler:
-                          description: "`module.function` (Python, Node) or `file.function` (bash); the ending of the file tells which."
+                          description: Function to call, as `module.function` for Python and Node.js, or `file.function` for Bash. The file extension determines the language.
                           type: string
                           minLength: 1
                           maxLength: 512
                         idleTimeoutSeconds:
-                          description: End after this time without a call.
+                          description: Number of seconds without a call after which the Run ends.
                           type: integer
                           minimum: 1
                         parallelism:
-                          description: Calls at a time, each in a process of its own (default 4).
+                          description: Maximum number of concurrent calls. Each runs in a separate worker process. Defaults to 4.
                           type: integer
                           minimum: 1
                           maximum: 64
                         queueSize:
-                          description: Calls that may wait for their turn (default 64).
+                          description: Maximum number of calls that can wait in the queue. Defaults to 64.
                           type: integer
                           minimum: 0
                           maximum: 1024
                         callTimeout:
-                          description: Longest time of one call, waiting included (default 30s).
+                          description: Maximum duration of one call, including its time in the queue. Defaults to 30s.
                           type: string
                           pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                           maxLength: 32
                         workerCalls:
-                          description: A process is replaced after so many calls.
+                          description: Number of calls after which a worker process is replaced.
                           type: integer
                           minimum: 1
                         workerMemory:
-                          description: A process that has needed more memory is replaced after its call (Python, Node).
+                          description: Memory threshold for a worker process. A worker that exceeds it is replaced after its current call. Applies to Python and Node.js.
                           x-kubernetes-int-or-string: true
                           anyOf:
                             - type: integer
                             - type: string
                     session:
-                      description: Stay open for commands and file operations, with files that stay between them.
+                      description: Keeps the Run open for commands and file operations. Files persist between operations.
                       type: object
                       properties:
                         leaseTimeoutSeconds:
-                          description: Close after this time without a connected client.
+                          description: Number of seconds without a connected client after which the session closes.
                           type: integer
                           minimum: 1
                         idleTimeoutSeconds:
-                          description: Close after this time without an operation.
+                          description: Number of seconds without an operation after which the session closes.
                           type: integer
                           minimum: 1
                         parallelism:
-                          description: Commands that run at a time (default 1).
+                          description: Maximum number of commands that run at the same time. Defaults to 1.
                           type: integer
                           minimum: 1
                           maximum: 32
                         queueSize:
-                          description: Commands that may wait for their turn (default 32).
+                          description: Maximum number of commands that can wait in the queue. Defaults to 32.
                           type: integer
                           minimum: 1
                           maximum: 32
@@ -322,7 +322,7 @@ spec:
                           pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                           maxLength: 32
                 workspace:
-                  description: "Workspace to execute in. All who use one workspace must trust each other: it is no isolation between hostile users."
+                  description: Workspace in which the Run executes. A workspace does not isolate its users, so they must trust each other.
                   type: object
                   required:
                     - name
@@ -334,19 +334,19 @@ spec:
                       minLength: 1
                       maxLength: 253
                     kind:
-                      description: Kind.
+                      description: Kind of the workspace.
                       type: string
                       enum:
                         - PersistentWorkspace
                       default: PersistentWorkspace
                     apiGroup:
-                      description: Group and version.
+                      description: API group and version of the workspace.
                       type: string
                       enum:
                         - kruntimes.io/v1alpha1
                       default: kruntimes.io/v1alpha1
                 artifactInputs:
-                  description: Artifacts put in place before the start.
+                  description: Artifacts to download before the program starts.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: atomic
@@ -357,7 +357,7 @@ spec:
                       - path
                     properties:
                       ref:
-                        description: A stored artifact.
+                        description: Reference to a stored artifact.
                         type: object
                         x-kubernetes-validations:
                           - rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)"
@@ -376,51 +376,51 @@ spec:
                             minLength: 1
                             maxLength: 255
                           driver:
-                            description: The kind of store.
+                            description: Type of the store that holds the artifact.
                             type: string
                             enum:
                               - Filesystem
                               - S3
                           type:
-                            description: Directory artifacts are stored as tar.gz.
+                            description: Whether the artifact is a file or a directory. A directory is stored as a tar.gz archive.
                             type: string
                             enum:
                               - File
                               - Directory
                           location:
-                            description: Exactly one member, matching the driver.
+                            description: Where the artifact is stored. Exactly one field must be set, and it must match `driver`.
                             type: object
                             x-kubernetes-validations:
                               - rule: has(self.filesystem) != has(self.s3)
                                 message: exactly one of filesystem and s3 must be set
                             properties:
                               filesystem:
-                                description: Coordinates in a filesystem store.
+                                description: Location of the artifact in a filesystem store.
                                 type: object
                                 required:
                                   - path
                                 properties:
                                   path:
-                                    description: Path below the root of the store.
+                                    description: Path of the artifact, relative to the root of the store.
                                     type: string
                                     pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
                                     maxLength: 4096
                                   volumeClaimName:
-                                    description: The claim that holds the store.
+                                    description: Name of the PersistentVolumeClaim that holds the store.
                                     type: string
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                     minLength: 1
                                     maxLength: 253
                               s3:
-                                description: Coordinates in an S3 store.
+                                description: Location of the artifact in an S3 store.
                                 type: object
                                 required:
                                   - bucket
                                   - key
                                 properties:
                                   bucket:
-                                    description: Bucket.
+                                    description: Name of the bucket.
                                     type: string
                                     minLength: 1
                                     maxLength: 255
@@ -430,69 +430,69 @@ spec:
                                     minLength: 1
                                     maxLength: 4096
                           sizeBytes:
-                            description: Size in bytes.
+                            description: Size of the stored artifact in bytes.
                             type: integer
                             format: int64
                             minimum: 0
                           digest:
-                            description: SHA-256 of the bytes.
+                            description: SHA-256 digest of the stored artifact.
                             type: string
                             pattern: ^sha256:[0-9a-f]{64}$
                             maxLength: 71
                           contentType:
-                            description: Media type.
+                            description: Media type of the artifact.
                             type: string
                             maxLength: 255
                           executable:
-                            description: The file could be executed, and can be where it is put.
+                            description: Whether the file was executable. The executable bit is restored when the artifact is downloaded.
                             type: boolean
                           modifiedAt:
-                            description: When the file was last changed; it has that time where it is put.
+                            description: Modification time of the file. It is restored when the artifact is downloaded.
                             type: string
                             format: date-time
                           createdAt:
-                            description: When it was stored.
+                            description: Time at which the artifact was stored.
                             type: string
                             format: date-time
                       path:
-                        description: Where to put it, below the working directory.
+                        description: Destination path of the artifact, relative to the working directory.
                         type: string
                         pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                         minLength: 1
                         maxLength: 4096
                 affinity:
-                  description: Placement relative to other Runs.
+                  description: Rules for scheduling this Run relative to other Runs.
                   type: object
                   properties:
                     runAffinity:
-                      description: Prefer or require Pods that run matching Runs.
+                      description: Rules that prefer or require Pods that are executing matching Runs.
                       type: object
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
-                          description: Terms that must hold.
+                          description: Terms that a Pod must satisfy for the Run to be scheduled to it.
                           type: array
                           maxItems: 32
                           x-kubernetes-list-type: atomic
                           items:
-                            description: Runs, and the place that they share.
+                            description: Selects a set of Runs, and the topology domain in which this Run is placed with them or apart from them.
                             type: object
                             required:
                               - labelSelector
                               - topologyKey
                             properties:
                               labelSelector:
-                                description: A selector over the labels of Runs.
+                                description: Selects Runs by their labels.
                                 type: object
                                 properties:
                                   matchLabels:
-                                    description: All of these labels.
+                                    description: Labels that a Run must have. All of them must match.
                                     type: object
                                     maxProperties: 32
                                     additionalProperties:
                                       type: string
                                       maxLength: 63
                                   matchExpressions:
-                                    description: All of these requirements.
+                                    description: Requirements on the labels of a Run. All of them must be met.
                                     type: array
                                     maxItems: 32
                                     x-kubernetes-list-type: atomic
@@ -508,7 +508,7 @@ spec:
                                           minLength: 1
                                           maxLength: 317
                                         operator:
-                                          description: Relation.
+                                          description: How the label relates to `values`.
                                           type: string
                                           enum:
                                             - In
@@ -516,7 +516,7 @@ spec:
                                             - Exists
                                             - DoesNotExist
                                         values:
-                                          description: Values of In and NotIn.
+                                          description: Label values for the operators `In` and `NotIn`.
                                           type: array
                                           maxItems: 32
                                           x-kubernetes-list-type: atomic
@@ -524,12 +524,12 @@ spec:
                                             type: string
                                             maxLength: 63
                               topologyKey:
-                                description: The Runtime Pod is the only topology.
+                                description: Topology domain of the term. The only supported domain is the Runtime Pod.
                                 type: string
                                 enum:
                                   - kruntimes.io/runtime-pod
                         preferredDuringSchedulingIgnoredDuringExecution:
-                          description: Terms that should hold.
+                          description: Terms that the scheduler prefers to satisfy, but does not require.
                           type: array
                           maxItems: 32
                           x-kubernetes-list-type: atomic
@@ -540,30 +540,30 @@ spec:
                               - runAffinityTerm
                             properties:
                               weight:
-                                description: Weight.
+                                description: Weight of the term, from 1 to 100.
                                 type: integer
                                 minimum: 1
                                 maximum: 100
                               runAffinityTerm:
-                                description: Runs, and the place that they share.
+                                description: Selects a set of Runs, and the topology domain in which this Run is placed with them or apart from them.
                                 type: object
                                 required:
                                   - labelSelector
                                   - topologyKey
                                 properties:
                                   labelSelector:
-                                    description: A selector over the labels of Runs.
+                                    description: Selects Runs by their labels.
                                     type: object
                                     properties:
                                       matchLabels:
-                                        description: All of these labels.
+                                        description: Labels that a Run must have. All of them must match.
                                         type: object
                                         maxProperties: 32
                                         additionalProperties:
                                           type: string
                                           maxLength: 63
                                       matchExpressions:
-                                        description: All of these requirements.
+                                        description: Requirements on the labels of a Run. All of them must be met.
                                         type: array
                                         maxItems: 32
                                         x-kubernetes-list-type: atomic
@@ -579,7 +579,7 @@ spec:
                                               minLength: 1
                                               maxLength: 317
                                             operator:
-                                              description: Relation.
+                                              description: How the label relates to `values`.
                                               type: string
                                               enum:
                                                 - In
@@ -587,7 +587,7 @@ spec:
                                                 - Exists
                                                 - DoesNotExist
                                             values:
-                                              description: Values of In and NotIn.
+                                              description: Label values for the operators `In` and `NotIn`.
                                               type: array
                                               maxItems: 32
                                               x-kubernetes-list-type: atomic
@@ -595,39 +595,39 @@ spec:
                                                 type: string
                                                 maxLength: 63
                                   topologyKey:
-                                    description: The Runtime Pod is the only topology.
+                                    description: Topology domain of the term. The only supported domain is the Runtime Pod.
                                     type: string
                                     enum:
                                       - kruntimes.io/runtime-pod
                     runAntiAffinity:
-                      description: Avoid Pods that run matching Runs.
+                      description: Rules that avoid Pods that are executing matching Runs.
                       type: object
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
-                          description: Terms that must hold.
+                          description: Terms that a Pod must satisfy for the Run to be scheduled to it.
                           type: array
                           maxItems: 32
                           x-kubernetes-list-type: atomic
                           items:
-                            description: Runs, and the place that they share.
+                            description: Selects a set of Runs, and the topology domain in which this Run is placed with them or apart from them.
                             type: object
                             required:
                               - labelSelector
                               - topologyKey
                             properties:
                               labelSelector:
-                                description: A selector over the labels of Runs.
+                                description: Selects Runs by their labels.
                                 type: object
                                 properties:
                                   matchLabels:
-                                    description: All of these labels.
+                                    description: Labels that a Run must have. All of them must match.
                                     type: object
                                     maxProperties: 32
                                     additionalProperties:
                                       type: string
                                       maxLength: 63
                                   matchExpressions:
-                                    description: All of these requirements.
+                                    description: Requirements on the labels of a Run. All of them must be met.
                                     type: array
                                     maxItems: 32
                                     x-kubernetes-list-type: atomic
@@ -643,7 +643,7 @@ spec:
                                           minLength: 1
                                           maxLength: 317
                                         operator:
-                                          description: Relation.
+                                          description: How the label relates to `values`.
                                           type: string
                                           enum:
                                             - In
@@ -651,7 +651,7 @@ spec:
                                             - Exists
                                             - DoesNotExist
                                         values:
-                                          description: Values of In and NotIn.
+                                          description: Label values for the operators `In` and `NotIn`.
                                           type: array
                                           maxItems: 32
                                           x-kubernetes-list-type: atomic
@@ -659,12 +659,12 @@ spec:
                                             type: string
                                             maxLength: 63
                               topologyKey:
-                                description: The Runtime Pod is the only topology.
+                                description: Topology domain of the term. The only supported domain is the Runtime Pod.
                                 type: string
                                 enum:
                                   - kruntimes.io/runtime-pod
                         preferredDuringSchedulingIgnoredDuringExecution:
-                          description: Terms that should hold.
+                          description: Terms that the scheduler prefers to satisfy, but does not require.
                           type: array
                           maxItems: 32
                           x-kubernetes-list-type: atomic
@@ -675,30 +675,30 @@ spec:
                               - runAffinityTerm
                             properties:
                               weight:
-                                description: Weight.
+                                description: Weight of the term, from 1 to 100.
                                 type: integer
                                 minimum: 1
                                 maximum: 100
                               runAffinityTerm:
-                                description: Runs, and the place that they share.
+                                description: Selects a set of Runs, and the topology domain in which this Run is placed with them or apart from them.
                                 type: object
                                 required:
                                   - labelSelector
                                   - topologyKey
                                 properties:
                                   labelSelector:
-                                    description: A selector over the labels of Runs.
+                                    description: Selects Runs by their labels.
                                     type: object
                                     properties:
                                       matchLabels:
-                                        description: All of these labels.
+                                        description: Labels that a Run must have. All of them must match.
                                         type: object
                                         maxProperties: 32
                                         additionalProperties:
                                           type: string
                                           maxLength: 63
                                       matchExpressions:
-                                        description: All of these requirements.
+                                        description: Requirements on the labels of a Run. All of them must be met.
                                         type: array
                                         maxItems: 32
                                         x-kubernetes-list-type: atomic
@@ -714,7 +714,7 @@ spec:
                                               minLength: 1
                                               maxLength: 317
                                             operator:
-                                              description: Relation.
+                                              description: How the label relates to `values`.
                                               type: string
                                               enum:
                                                 - In
@@ -722,7 +722,7 @@ spec:
                                                 - Exists
                                                 - DoesNotExist
                                             values:
-                                              description: Values of In and NotIn.
+                                              description: Label values for the operators `In` and `NotIn`.
                                               type: array
                                               maxItems: 32
                                               x-kubernetes-list-type: atomic
@@ -730,16 +730,16 @@ spec:
                                                 type: string
                                                 maxLength: 63
                                   topologyKey:
-                                    description: The Runtime Pod is the only topology.
+                                    description: Topology domain of the term. The only supported domain is the Runtime Pod.
                                     type: string
                                     enum:
                                       - kruntimes.io/runtime-pod
                 resources:
-                  description: Logical capacity.
+                  description: Logical resources that the Run needs. They count against the Runtime's `spec.capacity`.
                   type: object
                   properties:
                     requests:
-                      description: "Logical capacity it takes from the Runtime Pod, whole numbers; `runs: 1` when absent."
+                      description: "Amount of the Pod's logical capacity that the Run uses, in whole numbers. Defaults to `runs: 1`."
                       type: object
                       maxProperties: 16
                       additionalProperties:
@@ -748,17 +748,17 @@ spec:
                           - type: integer
                           - type: string
                 isolation:
-                  description: "Pod: a warm Pod for this Run alone. Absent: it shares one as capacity allows."
+                  description: Set this to `Pod` to give the Run a dedicated Pod. If not set, the Run shares a Pod with other Runs as capacity allows.
                   type: string
                   enum:
                     - Pod
                 priority:
-                  description: Higher is placed first; default 0.
+                  description: Scheduling priority. Runs with a higher priority are scheduled first. Defaults to 0.
                   type: integer
                   minimum: -1000000
                   maximum: 1000000
                 env:
-                  description: Environment of the program.
+                  description: Environment variables for the program.
                   type: array
                   maxItems: 256
                   x-kubernetes-list-type: map
@@ -768,109 +768,109 @@ spec:
                     type: object
                     x-kubernetes-validations:
                       - rule: "!(has(self.value) && has(self.valueFrom))"
-                        message: value and valueFrom exclude each other
+                        message: value and valueFrom are mutually exclusive
                     required:
                       - name
                     properties:
                       name:
-                        description: Variable name; names beginning with KRUNTIME_ are reserved.
+                        description: Name of the variable. Names that begin with `KRUNTIME_` are reserved.
                         type: string
                         pattern: ^[A-Za-z_][A-Za-z0-9_]*$
                         minLength: 1
                         maxLength: 256
                       value:
-                        description: Its value.
+                        description: Value of the variable.
                         type: string
                         maxLength: 32768
                       valueFrom:
-                        description: Value from a Secret or ConfigMap that the Runtime lists.
+                        description: Reads the value from a Secret or ConfigMap that the Runtime lists.
                         type: object
                         x-kubernetes-validations:
                           - rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                             message: exactly one of secretKeyRef and configMapKeyRef must be set
                         properties:
                           secretKeyRef:
-                            description: Key of a Secret that the Runtime lists.
+                            description: Selects a key of a Secret. The Secret must be listed in the Runtime's `spec.secrets`.
                             type: object
                             required:
                               - name
                               - key
                             properties:
                               name:
-                                description: Name of the object.
+                                description: Name of the Secret or ConfigMap.
                                 type: string
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                 minLength: 1
                                 maxLength: 253
                               key:
-                                description: Key in it; its value has to be text.
+                                description: Key to read. Its value must be text, not binary data.
                                 type: string
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 minLength: 1
                                 maxLength: 253
                               optional:
-                                description: Leave the variable out when there is no such object or key.
+                                description: If true, the variable is omitted when the object or the key does not exist.
                                 type: boolean
                           configMapKeyRef:
-                            description: Key of a ConfigMap that the Runtime lists.
+                            description: Selects a key of a ConfigMap. The ConfigMap must be listed in the Runtime's `spec.configMaps`.
                             type: object
                             required:
                               - name
                               - key
                             properties:
                               name:
-                                description: Name of the object.
+                                description: Name of the Secret or ConfigMap.
                                 type: string
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                 minLength: 1
                                 maxLength: 253
                               key:
-                                description: Key in it; its value has to be text.
+                                description: Key to read. Its value must be text, not binary data.
                                 type: string
                                 pattern: ^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$
                                 minLength: 1
                                 maxLength: 253
                               optional:
-                                description: Leave the variable out when there is no such object or key.
+                                description: If true, the variable is omitted when the object or the key does not exist.
                                 type: boolean
                 timeout:
-                  description: Longest time of one attempt, from its start.
+                  description: Maximum duration of each attempt, measured from the start of the attempt.
                   type: string
                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                   maxLength: 32
                 termination:
-                  description: Asks the Run to end. It cannot be taken back.
+                  description: Requests termination of the Run. The request cannot be withdrawn.
                   type: object
                   required:
                     - mode
                   properties:
                     mode:
-                      description: Immediate cancels; Drain lets a session finish its operations, and a function its calls.
+                      description: How to terminate the Run. `Immediate` cancels it. `Drain` first lets a session finish its operations, or a function finish its calls.
                       type: string
                       enum:
                         - Immediate
                         - Drain
                     message:
-                      description: Why, for people.
+                      description: Human-readable explanation of why the Run is terminated.
                       type: string
                       maxLength: 1024
                 retryPolicy:
-                  description: When a failed attempt is repeated.
+                  description: How to retry the Run after a failed attempt.
                   type: object
                   properties:
                     maxAttempts:
-                      description: Attempts in all, the first one included.
+                      description: Maximum number of attempts, including the first.
                       type: integer
                       minimum: 1
                       maximum: 100
                       default: 1
                     backoff:
-                      description: Delay before the second attempt (default 1s); doubles each time, at most 60s.
+                      description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
                       type: string
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                     retryableReasons:
-                      description: Only these failures are retried; empty means all that are retryable.
+                      description: Failure reasons to retry. If empty, all retryable failures are retried.
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
@@ -889,15 +889,15 @@ spec:
                           - NodeLost
                           - ArtifactStoreUnavailable
                 ttlSecondsAfterFinished:
-                  description: Deleted this long after its end; absent means kept.
+                  description: Number of seconds after the Run finishes before it is deleted. If not set, the Run is kept.
                   type: integer
                   format: int32
                   minimum: 0
                 cancelRequested:
-                  description: Not supported; refused at creation.
+                  description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
             status:
-              description: What became of it.
+              description: Observed state of the Run.
               type: object
               default:
                 phase: Pending
@@ -905,7 +905,7 @@ spec:
                 - phase
               properties:
                 phase:
-                  description: Where the Run is in its life.
+                  description: Current phase of the Run.
                   type: string
                   enum:
                     - Pending
@@ -918,36 +918,36 @@ spec:
                     - Timeout
                     - Cancelled
                 observedGeneration:
-                  description: The generation that this status was computed from.
+                  description: Generation of the object that this status reflects.
                   type: integer
                   format: int64
                 reason:
-                  description: One word from the reasons registry.
+                  description: Machine-readable reason for the current state. Run `krt explain REASON` for details.
                   type: string
                   maxLength: 63
                 message:
-                  description: A sentence for people.
+                  description: Human-readable details about the current state.
                   type: string
                   maxLength: 4096
                 assignedPod:
-                  description: Pod that it is assigned to.
+                  description: Name of the Pod to which the Run is assigned.
                   type: string
                   maxLength: 253
                 assignedPodUID:
-                  description: UID of that Pod.
+                  description: UID of the assigned Pod.
                   type: string
                   maxLength: 64
                 assignmentEpoch:
-                  description: Rises by one with each assignment.
+                  description: Counter that is incremented each time the Run is assigned to a Pod.
                   type: integer
                   format: int64
                   minimum: 0
                 attempt:
-                  description: Rises by one with each claim.
+                  description: Number of the current attempt. It is incremented each time an agent claims the Run.
                   type: integer
                   minimum: 0
                 attempts:
-                  description: Attempts that ended, latest last.
+                  description: History of finished attempts, with the most recent last.
                   type: array
                   maxItems: 10
                   x-kubernetes-list-type: atomic
@@ -957,60 +957,60 @@ spec:
                       - number
                     properties:
                       number:
-                        description: Attempt number, from 1.
+                        description: Number of the attempt, starting at 1.
                         type: integer
                       pod:
-                        description: Pod that ran it.
+                        description: Name of the Pod that ran the attempt.
                         type: string
                         maxLength: 253
                       reason:
-                        description: Why it failed.
+                        description: Reason why the attempt failed.
                         type: string
                         maxLength: 63
                       startTime:
-                        description: Its start.
+                        description: Time at which the attempt started.
                         type: string
                         format: date-time
                       endTime:
-                        description: Its end.
+                        description: Time at which the attempt ended.
                         type: string
                         format: date-time
                       exitCode:
                         description: Exit code of the program.
                         type: integer
                 startTime:
-                  description: Start of the current attempt.
+                  description: Time at which the current attempt started.
                   type: string
                   format: date-time
                 completionTime:
-                  description: When the Run ended.
+                  description: Time at which the Run finished.
                   type: string
                   format: date-time
                 nextAttemptTime:
-                  description: The next attempt is not placed before this.
+                  description: Earliest time at which the next attempt can be scheduled.
                   type: string
                   format: date-time
                 duration:
-                  description: Length of the last attempt.
+                  description: Duration of the last attempt.
                   type: string
                   maxLength: 32
                 exitCode:
                   description: Exit code of the program.
                   type: integer
                 outputs:
-                  description: Values from KRUNTIME_OUTPUTS of the last attempt, however it ended.
+                  description: Values that the last attempt wrote to `$KRUNTIME_OUTPUTS`, whether or not it succeeded.
                   type: object
                   maxProperties: 64
                   additionalProperties:
                     type: string
                     maxLength: 8192
                 artifactRefs:
-                  description: Stored artifacts.
+                  description: Artifacts that the Run stored.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: atomic
                   items:
-                    description: A stored artifact.
+                    description: Reference to a stored artifact.
                     type: object
                     x-kubernetes-validations:
                       - rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)"
@@ -1029,51 +1029,51 @@ spec:
                         minLength: 1
                         maxLength: 255
                       driver:
-                        description: The kind of store.
+                        description: Type of the store that holds the artifact.
                         type: string
                         enum:
                           - Filesystem
                           - S3
                       type:
-                        description: Directory artifacts are stored as tar.gz.
+                        description: Whether the artifact is a file or a directory. A directory is stored as a tar.gz archive.
                         type: string
                         enum:
                           - File
                           - Directory
                       location:
-                        description: Exactly one member, matching the driver.
+                        description: Where the artifact is stored. Exactly one field must be set, and it must match `driver`.
                         type: object
                         x-kubernetes-validations:
                           - rule: has(self.filesystem) != has(self.s3)
                             message: exactly one of filesystem and s3 must be set
                         properties:
                           filesystem:
-                            description: Coordinates in a filesystem store.
+                            description: Location of the artifact in a filesystem store.
                             type: object
                             required:
                               - path
                             properties:
                               path:
-                                description: Path below the root of the store.
+                                description: Path of the artifact, relative to the root of the store.
                                 type: string
                                 pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                 minLength: 1
                                 maxLength: 4096
                               volumeClaimName:
-                                description: The claim that holds the store.
+                                description: Name of the PersistentVolumeClaim that holds the store.
                                 type: string
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                 minLength: 1
                                 maxLength: 253
                           s3:
-                            description: Coordinates in an S3 store.
+                            description: Location of the artifact in an S3 store.
                             type: object
                             required:
                               - bucket
                               - key
                             properties:
                               bucket:
-                                description: Bucket.
+                                description: Name of the bucket.
                                 type: string
                                 minLength: 1
                                 maxLength: 255
@@ -1083,53 +1083,53 @@ spec:
                                 minLength: 1
                                 maxLength: 4096
                       sizeBytes:
-                        description: Size in bytes.
+                        description: Size of the stored artifact in bytes.
                         type: integer
                         format: int64
                         minimum: 0
                       digest:
-                        description: SHA-256 of the bytes.
+                        description: SHA-256 digest of the stored artifact.
                         type: string
                         pattern: ^sha256:[0-9a-f]{64}$
                         maxLength: 71
                       contentType:
-                        description: Media type.
+                        description: Media type of the artifact.
                         type: string
                         maxLength: 255
                       executable:
-                        description: The file could be executed, and can be where it is put.
+                        description: Whether the file was executable. The executable bit is restored when the artifact is downloaded.
                         type: boolean
                       modifiedAt:
-                        description: When the file was last changed; it has that time where it is put.
+                        description: Modification time of the file. It is restored when the artifact is downloaded.
                         type: string
                         format: date-time
                       createdAt:
-                        description: When it was stored.
+                        description: Time at which the artifact was stored.
                         type: string
                         format: date-time
                 endpoint:
-                  description: Where the platform reaches a function or session; people use krt, the library or the API server.
+                  description: Internal endpoint at which kruntimes components reach a function or session. To connect as a user, use krt, an SDK or the API server.
                   type: object
                   required:
                     - protocol
                     - url
                   properties:
                     protocol:
-                      description: Protocol.
+                      description: Protocol of the endpoint.
                       type: string
                       enum:
                         - HTTP
                         - HTTPS
                     url:
-                      description: Address.
+                      description: URL of the endpoint.
                       type: string
                       maxLength: 2048
                     caBundle:
-                      description: PEM certificates to trust.
+                      description: PEM certificates to trust when connecting to the endpoint.
                       type: string
                       maxLength: 16384
                 conditions:
-                  description: Conditions for waiting and trouble.
+                  description: Conditions that describe the current state of the object.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
@@ -1145,34 +1145,34 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: Type of the condition.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds.
+                        description: Status of the condition.
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       reason:
-                        description: One word from the reasons registry.
+                        description: Machine-readable reason for the condition's status. Run `krt explain REASON` for details.
                         type: string
                         maxLength: 1024
                       message:
-                        description: A sentence for people.
+                        description: Human-readable details about the condition.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
-                        description: When the status last changed.
+                        description: Time at which the condition's status last changed.
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: Generation the condition was set for.
+                        description: Generation of the object for which the condition was set.
                         type: integer
               x-kubernetes-validations:
                 - rule: "!oldSelf.hasValue() ? self.phase == 'Pending' : self.phase in {'Pending': ['Pending', 'Scheduled', 'Running', 'Ready', 'Finalizing', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Scheduled': ['Pending', 'Scheduled', 'Running', 'Ready', 'Finalizing', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Running': ['Pending', 'Scheduled', 'Running', 'Ready', 'Finalizing', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Ready': ['Ready', 'Finalizing', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Finalizing': ['Finalizing', 'Succeeded', 'Failed', 'Timeout', 'Cancelled'], 'Succeeded': ['Succeeded'], 'Failed': ['Failed'], 'Timeout': ['Timeout'], 'Cancelled': ['Cancelled']}[oldSelf.value().phase]"
-                  message: phase may only move along the run statechart (docs/statecharts/run.md)
+                  message: this phase transition is not allowed by the run statechart (see docs/statecharts/run.md)
                   fieldPath: .phase
                   reason: FieldValueForbidden
                   optionalOldSelf: true

@@ -28,46 +28,46 @@ spec:
         - name: Workflow
           type: string
           jsonPath: .spec.workflowRef.name
-          description: The Workflow; empty for jobs of its own.
+          description: Workflow that is executed. Empty if the jobs are defined inline.
         - name: Phase
           type: string
           jsonPath: .status.phase
-          description: Where it is in its life.
+          description: Current phase.
         - name: Reason
           type: string
           jsonPath: .status.reason
-          description: Why, in one word.
+          description: Machine-readable reason for the current state.
         - name: Gate
           type: string
           jsonPath: .status.jobs.*.steps[?(@.phase=="Suspended")].name
-          description: A gate that waits for a Resume.
+          description: Gate that is waiting to be resumed.
         - name: Lacks
           type: string
           jsonPath: .status.conditions[?(@.reason=="WorkspaceCapacity")].reason
-          description: What a job waits for, in one word.
+          description: Machine-readable reason why a job is waiting.
         - name: Progress
           type: string
           jsonPath: .status.progress
-          description: Jobs ended of all jobs.
+          description: Number of finished jobs and total number of jobs.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since the object was created.
         - name: Message
           type: string
           jsonPath: .status.message
-          description: A sentence for people.
+          description: Human-readable details about the current state.
           priority: 1
         - name: Waits
           type: string
           jsonPath: .status.conditions[?(@.reason=="WorkspaceCapacity")].message
-          description: Which job waits for what.
+          description: Which job is waiting, and why.
           priority: 1
       subresources:
         status: {}
       schema:
         openAPIV3Schema:
-          description: A WorkflowRun is one execution of a Workflow, or of the jobs that it holds itself.
+          description: A WorkflowRun is one execution of a Workflow, or of jobs that are defined inline.
           type: object
           required:
             - spec
@@ -85,13 +85,13 @@ spec:
                   type: string
                   maxLength: 63
             spec:
-              description: One execution of a Workflow.
+              description: Specification of one execution of a workflow.
               type: object
               x-kubernetes-validations:
                 - rule: has(self.workflowRef) != has(self.jobs)
                   message: exactly one of workflowRef and jobs must be set
                 - rule: "!has(self.inputs) || has(self.workflowRef)"
-                  message: inputs need workflowRef
+                  message: inputs requires workflowRef
                   fieldPath: .inputs
                 - rule: has(self.workflowRef) == has(oldSelf.workflowRef) && (!has(self.workflowRef) || self.workflowRef == oldSelf.workflowRef)
                   message: workflowRef cannot be changed; create a new object instead
@@ -121,18 +121,18 @@ spec:
                     - name
                   properties:
                     name:
-                      description: Workflow of the same namespace.
+                      description: Name of a Workflow in the same namespace.
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
                       maxLength: 253
                 inputs:
-                  description: Inputs of the Workflow by name.
+                  description: Values for the Workflow's inputs, by name.
                   type: object
                   maxProperties: 64
                   x-kubernetes-preserve-unknown-fields: true
                 jobs:
-                  description: Jobs by id, instead of workflowRef.
+                  description: Jobs to run, by ID. This is an alternative to `workflowRef`.
                   type: object
                   minProperties: 1
                   maxProperties: 64
@@ -143,70 +143,70 @@ spec:
                         message: exactly one of steps and uses must be set
                     properties:
                       runs-on:
-                        description: Runtime that runs the steps; may have expressions.
+                        description: Name of the Runtime that runs the steps. Can contain expressions.
                         type: string
                         minLength: 1
                         maxLength: 1024
                       needs:
-                        description: "Jobs that must succeed first: one id, or a list."
+                        description: Jobs that must succeed before this job starts, as a single job ID or a list of IDs.
                         x-kubernetes-preserve-unknown-fields: true
                       if:
-                        description: Runs only if this expression holds.
+                        description: Condition under which the job or step runs, as an expression or a boolean.
                         x-kubernetes-preserve-unknown-fields: true
                       env:
-                        description: Environment variables; texts, numbers, true or false.
+                        description: Environment variables. Each value can be a string, a number or a boolean.
                         type: object
                         maxProperties: 256
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
                       outputs:
-                        description: Values for other jobs.
+                        description: Outputs of the job, by name. Jobs that need this job can read them.
                         type: object
                         maxProperties: 64
                         additionalProperties:
-                          description: Expression over the steps.
+                          description: Expression that computes the output from the job's steps.
                           type: string
                           maxLength: 8192
                       timeout:
-                        description: Longest time of the job.
+                        description: Maximum duration of the job.
                         type: string
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         maxLength: 32
                       continue-on-error:
-                        description: A failure of this job is no failure of the run.
+                        description: If true, a failure of this job does not fail the WorkflowRun.
                         x-kubernetes-preserve-unknown-fields: true
                       strategy:
-                        description: Several instances of the job.
+                        description: Runs several instances of the job with different values.
                         type: object
                         properties:
                           matrix:
-                            description: Values; one instance for each combination.
+                            description: Variables and their values. The job runs one instance for each combination.
                             x-kubernetes-preserve-unknown-fields: true
                           max-parallel:
-                            description: Instances at a time.
+                            description: Maximum number of instances that run at the same time.
                             type: integer
                             minimum: 1
                           fail-fast:
-                            description: One failure stops the others; default true.
+                            description: If true, the other instances are cancelled when one fails. Defaults to true.
                             type: boolean
                       retry:
-                        description: Repeat after a failure.
+                        description: How to retry after a failure.
                         type: object
                         required:
                           - attempts
                         properties:
                           attempts:
-                            description: Attempts in all.
+                            description: Maximum number of attempts, including the first.
                             type: integer
                             minimum: 1
                             maximum: 100
                           backoff:
-                            description: Delay before the second attempt (default 1s); doubles each time, at most 60s.
+                            description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
                             type: string
                             pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                       steps:
-                        description: Steps, one after the other.
+                        description: Steps of the job, which run in order.
                         type: array
                         minItems: 1
                         maxItems: 128
@@ -218,49 +218,49 @@ spec:
                               message: exactly one of run, uses and suspend must be set
                           properties:
                             id:
-                              description: What the step is known by in its job.
+                              description: Identifier of the step, unique within its job.
                               type: string
                               pattern: ^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
                               maxLength: 63
                             name:
-                              description: "Without `id`, what the step is known by: this, without spaces."
+                              description: Name of the step. If `id` is not set, the identifier is derived from this name and contains no spaces.
                               type: string
                               maxLength: 256
                             if:
-                              description: Runs only if this expression holds.
+                              description: Condition under which the job or step runs, as an expression or a boolean.
                               x-kubernetes-preserve-unknown-fields: true
                             env:
-                              description: Environment variables; texts, numbers, true or false.
+                              description: Environment variables. Each value can be a string, a number or a boolean.
                               type: object
                               maxProperties: 256
                               additionalProperties:
                                 x-kubernetes-preserve-unknown-fields: true
                             timeout:
-                              description: Longest time of the step.
+                              description: Maximum duration of the step.
                               type: string
                               pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                               maxLength: 32
                             continue-on-error:
-                              description: A failure of this step is no failure of the job.
+                              description: If true, a failure of this step does not fail the job.
                               x-kubernetes-preserve-unknown-fields: true
                             retry:
-                              description: Repeat after a failure.
+                              description: How to retry after a failure.
                               type: object
                               required:
                                 - attempts
                               properties:
                                 attempts:
-                                  description: Attempts in all.
+                                  description: Maximum number of attempts, including the first.
                                   type: integer
                                   minimum: 1
                                   maximum: 100
                                 backoff:
-                                  description: Delay before the second attempt (default 1s); doubles each time, at most 60s.
+                                  description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
                                   type: string
                                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                             artifacts:
-                              description: Artifacts of earlier jobs.
+                              description: Artifacts of earlier jobs to download before the step starts.
                               type: array
                               maxItems: 32
                               x-kubernetes-list-type: atomic
@@ -271,17 +271,17 @@ spec:
                                   - path
                                 properties:
                                   from:
-                                    description: "`jobs.JOB.artifacts.NAME` of a job in `needs`, or `jobs.JOB.artifacts` for all that it has."
+                                    description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job.
                                     type: string
                                     pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$
                                     maxLength: 512
                                   pattern:
-                                    description: "With `jobs.JOB.artifacts`: only those whose name fits. `*` is any text, `?` one character."
+                                    description: Downloads only the artifacts whose names match this pattern, when `from` is `jobs.JOB.artifacts`. `*` matches any string, and `?` matches one character.
                                     type: string
                                     minLength: 1
                                     maxLength: 512
                                   path:
-                                    description: Where to put it, below the working directory; for several their directory.
+                                    description: Destination path, relative to the working directory. For several artifacts, this is the directory that receives them.
                                     type: string
                                     pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
@@ -292,54 +292,54 @@ spec:
                               minLength: 1
                               maxLength: 262144
                             shell:
-                              description: Shell of `run`.
+                              description: Shell that executes the `run` script.
                               type: string
                               maxLength: 63
                             working-directory:
-                              description: Where scripts run, from the directory of the job; may have expressions.
+                              description: Directory in which scripts run, relative to the job's directory. Can contain expressions.
                               type: string
                               maxLength: 1024
                             uses:
-                              description: Action to run.
+                              description: Name of the Action to run.
                               type: string
                               minLength: 1
                               maxLength: 253
                             with:
-                              description: Inputs of what `uses` names.
+                              description: Inputs to pass to the Action or Workflow in `uses`.
                               type: object
                               maxProperties: 64
                               additionalProperties:
                                 x-kubernetes-preserve-unknown-fields: true
                             suspend:
-                              description: "A gate: waits for a Resume."
+                              description: Makes the step a gate, which pauses the job until it is resumed.
                               type: object
                               properties:
                                 duration:
-                                  description: Resumes by itself after this time.
+                                  description: Time after which the gate resumes automatically.
                                   type: string
                                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 message:
-                                  description: What is waited for.
+                                  description: Message that explains what the gate is waiting for.
                                   type: string
                                   maxLength: 1024
                                 outputs:
-                                  description: Values that a Resume supplies.
+                                  description: Outputs of the gate, by name. A Resume action supplies their values.
                                   type: object
                                   maxProperties: 64
                                   additionalProperties:
                                     type: object
                                     properties:
                                       default:
-                                        description: Value without a supplied one.
+                                        description: Value to use if the Resume action does not supply one.
                                         type: string
                                         maxLength: 8192
                                       description:
-                                        description: Meaning.
+                                        description: Human-readable description of the output.
                                         type: string
                                         maxLength: 1024
                                       options:
-                                        description: Allowed values.
+                                        description: Values that are allowed for the output.
                                         type: array
                                         maxItems: 64
                                         x-kubernetes-list-type: atomic
@@ -347,104 +347,104 @@ spec:
                                           type: string
                                           maxLength: 8192
                             timeout-minutes:
-                              description: "`timeout`, in minutes."
+                              description: Timeout in minutes. This is an alternative to `timeout`.
                               type: number
                               minimum: 0
                               maximum: 525600
                             args:
-                              description: Not supported; refused at creation.
+                              description: Not supported. An object that sets this field is rejected.
                               x-kubernetes-preserve-unknown-fields: true
                       uses:
-                        description: Reusable Workflow that is the job.
+                        description: Name of a reusable Workflow to run as this job.
                         type: string
                         minLength: 1
                         maxLength: 253
                       with:
-                        description: Inputs of what `uses` names.
+                        description: Inputs to pass to the Action or Workflow in `uses`.
                         type: object
                         maxProperties: 64
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
                       name:
-                        description: What the job is for, for who reads it.
+                        description: Human-readable name of the job.
                         type: string
                         maxLength: 256
                       container:
-                        description: "An image, or `{image, env}`: the job runs on the Runtime that is named like it."
+                        description: Container image, as a string or as `{image, env}`. The job runs on the Runtime that is named after the image.
                         x-kubernetes-preserve-unknown-fields: true
                       services:
-                        description: "Servers that live as long as the job: `{image, env, ports, options}`."
+                        description: Service containers that run for the duration of the job, each as `{image, env, ports, options}`.
                         type: object
                         maxProperties: 16
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
                       snapshot:
-                        description: Not supported; refused at creation.
+                        description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                       permissions:
-                        description: Not supported; refused at creation.
+                        description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                       concurrency:
-                        description: "A group of which one runs at a time: its name, or `{group, cancel-in-progress}`."
+                        description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress}`.
                         x-kubernetes-preserve-unknown-fields: true
                       environment:
-                        description: Not supported; refused at creation.
+                        description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                       defaults:
-                        description: What holds for steps that do not say it themselves.
+                        description: Default settings, which individual steps can override.
                         type: object
                         required:
                           - run
                         properties:
                           run:
-                            description: Of steps with `run`.
+                            description: Default settings for steps that have `run`.
                             type: object
                             properties:
                               shell:
-                                description: Shell of `run`.
+                                description: Shell that executes the `run` script.
                                 type: string
                                 maxLength: 63
                               working-directory:
-                                description: Where scripts run, from the directory of the job; may have expressions.
+                                description: Directory in which scripts run, relative to the job's directory. Can contain expressions.
                                 type: string
                                 maxLength: 1024
                       secrets:
-                        description: Not supported; refused at creation.
+                        description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                       timeout-minutes:
-                        description: "`timeout`, in minutes."
+                        description: Timeout in minutes. This is an alternative to `timeout`.
                         type: number
                         minimum: 0
                         maximum: 525600
                 parallelism:
-                  description: Jobs at a time.
+                  description: Maximum number of jobs that run at the same time.
                   type: integer
                   minimum: 1
                   maximum: 256
                 timeout:
-                  description: Longest time of the whole run.
+                  description: Maximum duration of the whole run.
                   type: string
                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                   maxLength: 32
                 ttlSecondsAfterFinished:
-                  description: Deleted this long after its end; absent means kept.
+                  description: Number of seconds after the WorkflowRun finishes before it is deleted. If not set, the WorkflowRun is kept.
                   type: integer
                   format: int32
                   minimum: 0
                 suspend:
-                  description: "Start suspended. To change it later is deprecated: create a WorkflowAction instead."
+                  description: If true, the run starts suspended. Changing this field later is deprecated. Create a WorkflowAction instead.
                   type: boolean
                 shutdown:
-                  description: "Deprecated: create a WorkflowAction instead."
+                  description: "Stops or terminates the run. Deprecated: create a WorkflowAction instead."
                   type: string
                   enum:
                     - Stop
                     - Terminate
                 cancelRequested:
-                  description: Not supported; refused at creation.
+                  description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
             status:
-              description: What became of it.
+              description: Observed state of the WorkflowRun.
               type: object
               default:
                 phase: Pending
@@ -452,7 +452,7 @@ spec:
                 - phase
               properties:
                 phase:
-                  description: Where the run is.
+                  description: Current phase of the WorkflowRun.
                   type: string
                   enum:
                     - Pending
@@ -462,23 +462,23 @@ spec:
                     - Succeeded
                     - Failed
                 observedGeneration:
-                  description: The generation that this status was computed from.
+                  description: Generation of the object that this status reflects.
                   type: integer
                   format: int64
                 reason:
-                  description: One word from the reasons registry.
+                  description: Machine-readable reason for the current state. Run `krt explain REASON` for details.
                   type: string
                   maxLength: 63
                 message:
-                  description: A sentence for people.
+                  description: Human-readable details about the current state.
                   type: string
                   maxLength: 4096
                 displayName:
-                  description: "`run-name` or `name` of the Workflow."
+                  description: Display name of the run, taken from the Workflow's `run-name` or `name`.
                   type: string
                   maxLength: 256
                 concurrency:
-                  description: The run and its jobs, while they are in a concurrency group.
+                  description: Concurrency groups that the run and its jobs currently belong to.
                   type: array
                   maxItems: 321
                   x-kubernetes-list-type: atomic
@@ -490,7 +490,7 @@ spec:
                       - joinTime
                     properties:
                       phase:
-                        description: Where it is in its group.
+                        description: Phase of the run or job in its concurrency group.
                         type: string
                         enum:
                           - Pending
@@ -498,53 +498,53 @@ spec:
                           - Cancelling
                           - Cancelled
                       job:
-                        description: The job; absent for the run as a whole.
+                        description: ID of the job. Not set if the entry is for the whole run.
                         type: string
                         maxLength: 72
                       group:
-                        description: Name of the group in the namespace, in lower case.
+                        description: Name of the concurrency group, in lowercase. Groups are scoped to the namespace.
                         type: string
                         maxLength: 256
                       cancelInProgress:
-                        description: What is in progress before it has to end.
+                        description: If true, the run or job that is already in progress in the group is cancelled.
                         type: boolean
                       joinTime:
-                        description: When it asked for its turn.
+                        description: Time at which the run or job joined the group.
                         type: string
                         format: date-time
                       message:
-                        description: A sentence for people.
+                        description: Human-readable details about the current state.
                         type: string
                         maxLength: 4096
                 suspended:
-                  description: Nothing new is started.
+                  description: True if the run is suspended, so that nothing new starts.
                   type: boolean
                 attempt:
-                  description: Rises by one with each Retry.
+                  description: Number of the current attempt. Each Retry increments it.
                   type: integer
                   minimum: 1
                 inputs:
-                  description: Inputs instead of spec.inputs, since a Retry that gave others.
+                  description: Inputs that are used instead of `spec.inputs`, after a Retry changed them.
                   type: object
                   maxProperties: 64
                   x-kubernetes-preserve-unknown-fields: true
                 shutdown:
-                  description: How it was asked to end.
+                  description: How the run was asked to shut down.
                   type: string
                   enum:
                     - Stop
                     - Terminate
                 observedSpecSuspend:
-                  description: spec.suspend as last honoured.
+                  description: Value of `spec.suspend` that the controller last applied.
                   type: boolean
                 observedSpecShutdown:
-                  description: spec.shutdown as last honoured.
+                  description: Value of `spec.shutdown` that the controller last applied.
                   type: string
                   enum:
                     - Stop
                     - Terminate
                 appliedActions:
-                  description: Write-ahead record of actions whose own status may not be written yet.
+                  description: Write-ahead record of the WorkflowActions that have been processed, but whose status may not have been written yet.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: map
@@ -570,29 +570,29 @@ spec:
                         minLength: 1
                         maxLength: 253
                       action:
-                        description: What it asked for.
+                        description: Action that was requested.
                         type: string
                         maxLength: 63
                       at:
-                        description: When it was applied.
+                        description: Time at which the WorkflowAction was processed.
                         type: string
                         format: date-time
                       outcome:
-                        description: How it ended.
+                        description: Outcome of the WorkflowAction.
                         type: string
                         enum:
                           - Succeeded
                           - Failed
                       reason:
-                        description: One word from the reasons registry.
+                        description: Machine-readable reason for the current state. Run `krt explain REASON` for details.
                         type: string
                         maxLength: 63
                       message:
-                        description: A sentence for people.
+                        description: Human-readable details about the current state.
                         type: string
                         maxLength: 4096
                       causes:
-                        description: What a refusal is about, for programs.
+                        description: Machine-readable details about why the request was rejected.
                         type: array
                         maxItems: 8
                         x-kubernetes-list-type: atomic
@@ -603,15 +603,15 @@ spec:
                             - message
                           properties:
                             reason:
-                              description: "`Gate` or `GateOutput`."
+                              description: "Type of the cause: `Gate` or `GateOutput`."
                               type: string
                               maxLength: 63
                             message:
-                              description: Its name.
+                              description: Name of the gate or output.
                               type: string
                               maxLength: 256
                 snapshotRef:
-                  description: Frozen copy of the templates used.
+                  description: Snapshot of the Workflows and Actions that the run uses.
                   type: object
                   required:
                     - name
@@ -623,15 +623,15 @@ spec:
                       minLength: 1
                       maxLength: 253
                 startTime:
-                  description: When it left Pending.
+                  description: Time at which the run left the `Pending` phase.
                   type: string
                   format: date-time
                 completionTime:
-                  description: When it ended.
+                  description: Time at which the run finished.
                   type: string
                   format: date-time
                 progress:
-                  description: Jobs ended of all jobs, e.g. 3/5.
+                  description: Number of finished jobs and total number of jobs, for example `3/5`.
                   type: string
                   maxLength: 16
                 outputs:
@@ -642,7 +642,7 @@ spec:
                     type: string
                     maxLength: 8192
                 jobs:
-                  description: Jobs by id.
+                  description: Status of each job, by ID.
                   type: object
                   maxProperties: 320
                   additionalProperties:
@@ -651,7 +651,7 @@ spec:
                       - phase
                     properties:
                       phase:
-                        description: Where the job is.
+                        description: Current phase of the job.
                         type: string
                         enum:
                           - Waiting
@@ -664,19 +664,19 @@ spec:
                           - Cancelled
                           - Skipped
                       reason:
-                        description: One word from the reasons registry.
+                        description: Machine-readable reason for the current state. Run `krt explain REASON` for details.
                         type: string
                         maxLength: 63
                       message:
-                        description: A sentence for people.
+                        description: Human-readable details about the current state.
                         type: string
                         maxLength: 4096
                       attempt:
-                        description: Attempt of the job, from 1.
+                        description: Number of the job's current attempt, starting at 1.
                         type: integer
                         minimum: 1
                       attempts:
-                        description: The latest attempts that were followed by another one.
+                        description: History of the job's most recent attempts, excluding the current attempt.
                         type: array
                         maxItems: 10
                         x-kubernetes-list-type: atomic
@@ -687,10 +687,10 @@ spec:
                             - phase
                           properties:
                             number:
-                              description: Attempt number, from 1.
+                              description: Number of the attempt, starting at 1.
                               type: integer
                             phase:
-                              description: How it ended.
+                              description: Phase in which the attempt ended.
                               type: string
                               enum:
                                 - Waiting
@@ -703,70 +703,70 @@ spec:
                                 - Cancelled
                                 - Skipped
                             reason:
-                              description: One word from the reasons registry.
+                              description: Machine-readable reason for the current state. Run `krt explain REASON` for details.
                               type: string
                               maxLength: 63
                             startTime:
-                              description: Its start.
+                              description: Time at which the attempt started.
                               type: string
                               format: date-time
                             completionTime:
-                              description: Its end.
+                              description: Time at which the attempt ended.
                               type: string
                               format: date-time
                       opened:
-                        description: By the last Retry of the run that concerned the job; `retry` of the job counts from there.
+                        description: The most recent Retry of the WorkflowRun that restarted this job. The job's `retry` limit counts attempts from that point.
                         type: object
                         required:
                           - runAttempt
                           - attempt
                         properties:
                           runAttempt:
-                            description: Attempt of the run.
+                            description: Attempt number of the WorkflowRun that the Retry started.
                             type: integer
                             minimum: 1
                           attempt:
-                            description: First attempt of the job in it.
+                            description: Number of the job's first attempt after the Retry.
                             type: integer
                             minimum: 1
                       nextAttemptTime:
-                        description: Not started before.
+                        description: Earliest time at which the next attempt can start.
                         type: string
                         format: date-time
                       collision:
-                        description: Workspace names tried that belonged to somebody else.
+                        description: Number of names that were tried for the job's workspace and were already taken.
                         type: integer
                         minimum: 0
                         maximum: 100
                       startTime:
-                        description: Its start.
+                        description: Time at which the job started.
                         type: string
                         format: date-time
                       stopTime:
-                        description: When it was asked to end; steps that clean up have five minutes from then.
+                        description: Time at which the job was asked to stop. Cleanup steps have five minutes from this time.
                         type: string
                         format: date-time
                       completionTime:
-                        description: Its end.
+                        description: Time at which the job finished.
                         type: string
                         format: date-time
                       continued:
-                        description: The job failed, and that is no failure of the run.
+                        description: True if the job failed, but continue-on-error prevents it from failing the run.
                         type: boolean
                       outputs:
-                        description: Values for other jobs.
+                        description: Outputs of the job, which other jobs can read.
                         type: object
                         maxProperties: 64
                         additionalProperties:
                           type: string
                           maxLength: 8192
                       instances:
-                        description: "Of a job with a matrix: its instances are the jobs JOB.0, JOB.1 and so on."
+                        description: Number of instances of a matrix job. They appear in `status.jobs` as JOB.0, JOB.1 and so on.
                         type: integer
                         minimum: 1
                         maximum: 256
                       former:
-                        description: "Of a job with a matrix: instances of earlier attempts of the run that its matrix does not have now."
+                        description: Instances of a matrix job that ran in earlier attempts of the WorkflowRun and are no longer in the matrix.
                         type: array
                         maxItems: 256
                         x-kubernetes-list-type: atomic
@@ -778,15 +778,15 @@ spec:
                             - attempts
                           properties:
                             id:
-                              description: Its id in `status.jobs` then; its Runs have it as a label.
+                              description: ID that the instance had in `status.jobs`. Its Runs have this ID as a label.
                               type: string
                               maxLength: 63
                             matrix:
-                              description: Its values of the matrix.
+                              description: Matrix values of the instance.
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                             attempts:
-                              description: Its latest attempts.
+                              description: Most recent attempts of the instance.
                               type: array
                               maxItems: 10
                               x-kubernetes-list-type: atomic
@@ -797,10 +797,10 @@ spec:
                                   - phase
                                 properties:
                                   number:
-                                    description: Attempt number, from 1.
+                                    description: Number of the attempt, starting at 1.
                                     type: integer
                                   phase:
-                                    description: How it ended.
+                                    description: Phase in which the attempt ended.
                                     type: string
                                     enum:
                                       - Waiting
@@ -813,31 +813,31 @@ spec:
                                       - Cancelled
                                       - Skipped
                                   reason:
-                                    description: One word from the reasons registry.
+                                    description: Machine-readable reason for the current state. Run `krt explain REASON` for details.
                                     type: string
                                     maxLength: 63
                                   startTime:
-                                    description: Its start.
+                                    description: Time at which the attempt started.
                                     type: string
                                     format: date-time
                                   completionTime:
-                                    description: Its end.
+                                    description: Time at which the attempt ended.
                                     type: string
                                     format: date-time
                       matrix:
-                        description: "Of an instance: its values of the matrix."
+                        description: Matrix values, if the job is an instance of a matrix job.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       workflowRunName:
-                        description: Child WorkflowRun of a `uses` job.
+                        description: Name of the child WorkflowRun, if the job has `uses`.
                         type: string
                         maxLength: 63
                       artifacts:
-                        description: Artifacts by name.
+                        description: Artifacts that the job produced, by name.
                         type: object
                         maxProperties: 64
                         additionalProperties:
-                          description: A stored artifact.
+                          description: Reference to a stored artifact.
                           type: object
                           x-kubernetes-validations:
                             - rule: "self.driver == 'Filesystem' ? has(self.location.filesystem) : has(self.location.s3)"
@@ -856,51 +856,51 @@ spec:
                               minLength: 1
                               maxLength: 255
                             driver:
-                              description: The kind of store.
+                              description: Type of the store that holds the artifact.
                               type: string
                               enum:
                                 - Filesystem
                                 - S3
                             type:
-                              description: Directory artifacts are stored as tar.gz.
+                              description: Whether the artifact is a file or a directory. A directory is stored as a tar.gz archive.
                               type: string
                               enum:
                                 - File
                                 - Directory
                             location:
-                              description: Exactly one member, matching the driver.
+                              description: Where the artifact is stored. Exactly one field must be set, and it must match `driver`.
                               type: object
                               x-kubernetes-validations:
                                 - rule: has(self.filesystem) != has(self.s3)
                                   message: exactly one of filesystem and s3 must be set
                               properties:
                                 filesystem:
-                                  description: Coordinates in a filesystem store.
+                                  description: Location of the artifact in a filesystem store.
                                   type: object
                                   required:
                                     - path
                                   properties:
                                     path:
-                                      description: Path below the root of the store.
+                                      description: Path of the artifact, relative to the root of the store.
                                       type: string
                                       pattern: ^([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                       minLength: 1
                                       maxLength: 4096
                                     volumeClaimName:
-                                      description: The claim that holds the store.
+                                      description: Name of the PersistentVolumeClaim that holds the store.
                                       type: string
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                       minLength: 1
                                       maxLength: 253
                                 s3:
-                                  description: Coordinates in an S3 store.
+                                  description: Location of the artifact in an S3 store.
                                   type: object
                                   required:
                                     - bucket
                                     - key
                                   properties:
                                     bucket:
-                                      description: Bucket.
+                                      description: Name of the bucket.
                                       type: string
                                       minLength: 1
                                       maxLength: 255
@@ -910,32 +910,32 @@ spec:
                                       minLength: 1
                                       maxLength: 4096
                             sizeBytes:
-                              description: Size in bytes.
+                              description: Size of the stored artifact in bytes.
                               type: integer
                               format: int64
                               minimum: 0
                             digest:
-                              description: SHA-256 of the bytes.
+                              description: SHA-256 digest of the stored artifact.
                               type: string
                               pattern: ^sha256:[0-9a-f]{64}$
                               maxLength: 71
                             contentType:
-                              description: Media type.
+                              description: Media type of the artifact.
                               type: string
                               maxLength: 255
                             executable:
-                              description: The file could be executed, and can be where it is put.
+                              description: Whether the file was executable. The executable bit is restored when the artifact is downloaded.
                               type: boolean
                             modifiedAt:
-                              description: When the file was last changed; it has that time where it is put.
+                              description: Modification time of the file. It is restored when the artifact is downloaded.
                               type: string
                               format: date-time
                             createdAt:
-                              description: When it was stored.
+                              description: Time at which the artifact was stored.
                               type: string
                               format: date-time
                       steps:
-                        description: Steps.
+                        description: Status of each step of the job.
                         type: array
                         maxItems: 128
                         x-kubernetes-list-type: map
@@ -952,7 +952,7 @@ spec:
                               type: string
                               maxLength: 63
                             phase:
-                              description: Where the step is.
+                              description: Current phase of the step.
                               type: string
                               enum:
                                 - Waiting
@@ -964,57 +964,57 @@ spec:
                                 - Cancelled
                                 - Skipped
                             attempt:
-                              description: Attempt of its Run, from 1.
+                              description: Attempt number of the step's Run, starting at 1.
                               type: integer
                               minimum: 1
                             collision:
-                              description: Names tried that belonged to somebody else.
+                              description: Number of names that were tried for the step's Run and were already taken.
                               type: integer
                               minimum: 0
                               maximum: 100
                             runName:
-                              description: Its child Run.
+                              description: Name of the step's Run.
                               type: string
                               maxLength: 253
                             exitCode:
                               description: Exit code of the program.
                               type: integer
                             continued:
-                              description: The step failed, and that is no failure of the job.
+                              description: True if the step failed, but continue-on-error prevents it from failing the job.
                               type: boolean
                             outputs:
-                              description: Values from KRUNTIME_OUTPUTS, however it ended.
+                              description: Values that the step wrote to `$KRUNTIME_OUTPUTS`, whether or not it succeeded.
                               type: object
                               maxProperties: 64
                               additionalProperties:
                                 type: string
                                 maxLength: 8192
                             reason:
-                              description: One word from the reasons registry.
+                              description: Machine-readable reason for the current state. Run `krt explain REASON` for details.
                               type: string
                               maxLength: 63
                             message:
-                              description: A sentence for people.
+                              description: Human-readable details about the current state.
                               type: string
                               maxLength: 4096
                             startTime:
-                              description: Its start.
+                              description: Time at which the step started.
                               type: string
                               format: date-time
                             completionTime:
-                              description: Its end.
+                              description: Time at which the step finished.
                               type: string
                               format: date-time
                             gate:
-                              description: "Of a gate: until when it waits."
+                              description: State of the gate, if the step is a gate.
                               type: object
                               properties:
                                 deadline:
-                                  description: When it resumes by itself.
+                                  description: Time at which the gate resumes automatically.
                                   type: string
                                   format: date-time
                             steps:
-                              description: Steps of the Action used.
+                              description: Status of each step of the Action that this step uses.
                               type: array
                               maxItems: 128
                               x-kubernetes-list-type: map
@@ -1031,7 +1031,7 @@ spec:
                                     type: string
                                     maxLength: 63
                                   phase:
-                                    description: Where the step is.
+                                    description: Current phase of the step.
                                     type: string
                                     enum:
                                       - Waiting
@@ -1043,49 +1043,49 @@ spec:
                                       - Cancelled
                                       - Skipped
                                   attempt:
-                                    description: Attempt of its Run, from 1.
+                                    description: Attempt number of the step's Run, starting at 1.
                                     type: integer
                                     minimum: 1
                                   collision:
-                                    description: Names tried that belonged to somebody else.
+                                    description: Number of names that were tried for the step's Run and were already taken.
                                     type: integer
                                     minimum: 0
                                     maximum: 100
                                   runName:
-                                    description: Its child Run.
+                                    description: Name of the step's Run.
                                     type: string
                                     maxLength: 253
                                   exitCode:
                                     description: Exit code of the program.
                                     type: integer
                                   continued:
-                                    description: The step failed, and that is no failure of the job.
+                                    description: True if the step failed, but continue-on-error prevents it from failing the job.
                                     type: boolean
                                   outputs:
-                                    description: Values from KRUNTIME_OUTPUTS, however it ended.
+                                    description: Values that the step wrote to `$KRUNTIME_OUTPUTS`, whether or not it succeeded.
                                     type: object
                                     maxProperties: 64
                                     additionalProperties:
                                       type: string
                                       maxLength: 8192
                                   reason:
-                                    description: One word from the reasons registry.
+                                    description: Machine-readable reason for the current state. Run `krt explain REASON` for details.
                                     type: string
                                     maxLength: 63
                                   message:
-                                    description: A sentence for people.
+                                    description: Human-readable details about the current state.
                                     type: string
                                     maxLength: 4096
                                   startTime:
-                                    description: Its start.
+                                    description: Time at which the step started.
                                     type: string
                                     format: date-time
                                   completionTime:
-                                    description: Its end.
+                                    description: Time at which the step finished.
                                     type: string
                                     format: date-time
                 conditions:
-                  description: Conditions for waiting and trouble.
+                  description: Conditions that describe the current state of the object.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
@@ -1101,34 +1101,34 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: Type of the condition.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds.
+                        description: Status of the condition.
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       reason:
-                        description: One word from the reasons registry.
+                        description: Machine-readable reason for the condition's status. Run `krt explain REASON` for details.
                         type: string
                         maxLength: 1024
                       message:
-                        description: A sentence for people.
+                        description: Human-readable details about the condition.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
-                        description: When the status last changed.
+                        description: Time at which the condition's status last changed.
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: Generation the condition was set for.
+                        description: Generation of the object for which the condition was set.
                         type: integer
               x-kubernetes-validations:
                 - rule: "!oldSelf.hasValue() ? self.phase == 'Pending' : self.phase in {'Pending': ['Pending', 'Running', 'Suspended', 'Stopping', 'Succeeded', 'Failed'], 'Running': ['Running', 'Suspended', 'Stopping', 'Succeeded', 'Failed'], 'Suspended': ['Running', 'Suspended', 'Stopping', 'Succeeded', 'Failed'], 'Stopping': ['Stopping', 'Failed'], 'Succeeded': ['Succeeded'], 'Failed': ['Failed']}[oldSelf.value().phase] || (oldSelf.value().phase in {'Succeeded': ['Running'], 'Failed': ['Running']} && self.phase in {'Succeeded': ['Running'], 'Failed': ['Running']}[oldSelf.value().phase] && self.attempt == oldSelf.value().attempt + 1)"
-                  message: phase may only move along the workflow-run statechart (docs/statecharts/workflow-run.md)
+                  message: this phase transition is not allowed by the workflow-run statechart (see docs/statecharts/workflow-run.md)
                   fieldPath: .phase
                   reason: FieldValueForbidden
                   optionalOldSelf: true

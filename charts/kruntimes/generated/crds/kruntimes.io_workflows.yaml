@@ -28,7 +28,7 @@ spec:
         - name: Valid
           type: string
           jsonPath: .status.conditions[?(@.type=="Valid")].status
-          description: Whether it compiles.
+          description: Whether the Workflow is valid.
         - name: Jobs
           type: integer
           jsonPath: .status.jobs
@@ -36,7 +36,7 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Time since its creation.
+          description: Time since the object was created.
       subresources:
         status: {}
       schema:
@@ -61,14 +61,14 @@ spec:
                 - jobs
               properties:
                 inputs:
-                  description: Inputs.
+                  description: Inputs that a caller can provide, by name.
                   type: object
                   maxProperties: 64
                   additionalProperties:
                     type: object
                     properties:
                       type:
-                        description: Type of the value.
+                        description: Type of the input.
                         type: string
                         enum:
                           - string
@@ -77,13 +77,13 @@ spec:
                           - choice
                         default: string
                       required:
-                        description: Must be given.
+                        description: Whether the caller must provide the input.
                         type: boolean
                       default:
-                        description: Value when it is not given.
+                        description: Value to use if the caller does not provide the input.
                         x-kubernetes-preserve-unknown-fields: true
                       options:
-                        description: Values of a choice.
+                        description: Allowed values for an input of type `choice`.
                         type: array
                         maxItems: 64
                         x-kubernetes-list-type: atomic
@@ -91,14 +91,14 @@ spec:
                           type: string
                           maxLength: 8192
                       description:
-                        description: Meaning.
+                        description: Human-readable description of the input.
                         type: string
                         maxLength: 1024
                       deprecationMessage:
-                        description: Not supported; refused at creation.
+                        description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                 outputs:
-                  description: Outputs.
+                  description: Outputs that are returned to the caller, by name.
                   type: object
                   maxProperties: 64
                   additionalProperties:
@@ -107,21 +107,21 @@ spec:
                       - value
                     properties:
                       value:
-                        description: Expression over jobs (Workflow) or steps (Action).
+                        description: Expression that computes the output from the jobs of a Workflow or the steps of an Action.
                         type: string
                         maxLength: 8192
                       description:
-                        description: Meaning.
+                        description: Human-readable description of the output.
                         type: string
                         maxLength: 1024
                 env:
-                  description: Environment variables; texts, numbers, true or false.
+                  description: Environment variables. Each value can be a string, a number or a boolean.
                   type: object
                   maxProperties: 256
                   additionalProperties:
                     x-kubernetes-preserve-unknown-fields: true
                 jobs:
-                  description: Jobs by id.
+                  description: Jobs of the Workflow, by ID.
                   type: object
                   minProperties: 1
                   maxProperties: 64
@@ -132,70 +132,70 @@ spec:
                         message: exactly one of steps and uses must be set
                     properties:
                       runs-on:
-                        description: Runtime that runs the steps; may have expressions.
+                        description: Name of the Runtime that runs the steps. Can contain expressions.
                         type: string
                         minLength: 1
                         maxLength: 1024
                       needs:
-                        description: "Jobs that must succeed first: one id, or a list."
+                        description: Jobs that must succeed before this job starts, as a single job ID or a list of IDs.
                         x-kubernetes-preserve-unknown-fields: true
                       if:
-                        description: Runs only if this expression holds.
+                        description: Condition under which the job or step runs, as an expression or a boolean.
                         x-kubernetes-preserve-unknown-fields: true
                       env:
-                        description: Environment variables; texts, numbers, true or false.
+                        description: Environment variables. Each value can be a string, a number or a boolean.
                         type: object
                         maxProperties: 256
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
                       outputs:
-                        description: Values for other jobs.
+                        description: Outputs of the job, by name. Jobs that need this job can read them.
                         type: object
                         maxProperties: 64
                         additionalProperties:
-                          description: Expression over the steps.
+                          description: Expression that computes the output from the job's steps.
                           type: string
                           maxLength: 8192
                       timeout:
-                        description: Longest time of the job.
+                        description: Maximum duration of the job.
                         type: string
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         maxLength: 32
                       continue-on-error:
-                        description: A failure of this job is no failure of the run.
+                        description: If true, a failure of this job does not fail the WorkflowRun.
                         x-kubernetes-preserve-unknown-fields: true
                       strategy:
-                        description: Several instances of the job.
+                        description: Runs several instances of the job with different values.
                         type: object
                         properties:
                           matrix:
-                            description: Values; one instance for each combination.
+                            description: Variables and their values. The job runs one instance for each combination.
                             x-kubernetes-preserve-unknown-fields: true
                           max-parallel:
-                            description: Instances at a time.
+                            description: Maximum number of instances that run at the same time.
                             type: integer
                             minimum: 1
                           fail-fast:
-                            description: One failure stops the others; default true.
+                            description: If true, the other instances are cancelled when one fails. Defaults to true.
                             type: boolean
                       retry:
-                        description: Repeat after a failure.
+                        description: How to retry after a failure.
                         type: object
                         required:
                           - attempts
                         properties:
                           attempts:
-                            description: Attempts in all.
+                            description: Maximum number of attempts, including the first.
                             type: integer
                             minimum: 1
                             maximum: 100
                           backoff:
-                            description: Delay before the second attempt (default 1s); doubles each time, at most 60s.
+                            description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
                             type: string
                             pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                             maxLength: 32
                       steps:
-                        description: Steps, one after the other.
+                        description: Steps of the job, which run in order.
                         type: array
                         minItems: 1
                         maxItems: 128
@@ -207,49 +207,49 @@ spec:
                               message: exactly one of run, uses and suspend must be set
                           properties:
                             id:
-                              description: What the step is known by in its job.
+                              description: Identifier of the step, unique within its job.
                               type: string
                               pattern: ^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
                               maxLength: 63
                             name:
-                              description: "Without `id`, what the step is known by: this, without spaces."
+                              description: Name of the step. If `id` is not set, the identifier is derived from this name and contains no spaces.
                               type: string
                               maxLength: 256
                             if:
-                              description: Runs only if this expression holds.
+                              description: Condition under which the job or step runs, as an expression or a boolean.
                               x-kubernetes-preserve-unknown-fields: true
                             env:
-                              description: Environment variables; texts, numbers, true or false.
+                              description: Environment variables. Each value can be a string, a number or a boolean.
                               type: object
                               maxProperties: 256
                               additionalProperties:
                                 x-kubernetes-preserve-unknown-fields: true
                             timeout:
-                              description: Longest time of the step.
+                              description: Maximum duration of the step.
                               type: string
                               pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                               maxLength: 32
                             continue-on-error:
-                              description: A failure of this step is no failure of the job.
+                              description: If true, a failure of this step does not fail the job.
                               x-kubernetes-preserve-unknown-fields: true
                             retry:
-                              description: Repeat after a failure.
+                              description: How to retry after a failure.
                               type: object
                               required:
                                 - attempts
                               properties:
                                 attempts:
-                                  description: Attempts in all.
+                                  description: Maximum number of attempts, including the first.
                                   type: integer
                                   minimum: 1
                                   maximum: 100
                                 backoff:
-                                  description: Delay before the second attempt (default 1s); doubles each time, at most 60s.
+                                  description: Delay before the second attempt. The delay doubles for each further attempt, up to 60s. Defaults to 1s.
                                   type: string
                                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                             artifacts:
-                              description: Artifacts of earlier jobs.
+                              description: Artifacts of earlier jobs to download before the step starts.
                               type: array
                               maxItems: 32
                               x-kubernetes-list-type: atomic
@@ -260,17 +260,17 @@ spec:
                                   - path
                                 properties:
                                   from:
-                                    description: "`jobs.JOB.artifacts.NAME` of a job in `needs`, or `jobs.JOB.artifacts` for all that it has."
+                                    description: Artifact to download, as `jobs.JOB.artifacts.NAME`, where JOB is listed in `needs`. Use `jobs.JOB.artifacts` to download all artifacts of that job.
                                     type: string
                                     pattern: ^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts\..+$|^jobs\.[A-Za-z][A-Za-z0-9_-]{0,62}\.artifacts$
                                     maxLength: 512
                                   pattern:
-                                    description: "With `jobs.JOB.artifacts`: only those whose name fits. `*` is any text, `?` one character."
+                                    description: Downloads only the artifacts whose names match this pattern, when `from` is `jobs.JOB.artifacts`. `*` matches any string, and `?` matches one character.
                                     type: string
                                     minLength: 1
                                     maxLength: 512
                                   path:
-                                    description: Where to put it, below the working directory; for several their directory.
+                                    description: Destination path, relative to the working directory. For several artifacts, this is the directory that receives them.
                                     type: string
                                     pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
@@ -281,54 +281,54 @@ spec:
                               minLength: 1
                               maxLength: 262144
                             shell:
-                              description: Shell of `run`.
+                              description: Shell that executes the `run` script.
                               type: string
                               maxLength: 63
                             working-directory:
-                              description: Where scripts run, from the directory of the job; may have expressions.
+                              description: Directory in which scripts run, relative to the job's directory. Can contain expressions.
                               type: string
                               maxLength: 1024
                             uses:
-                              description: Action to run.
+                              description: Name of the Action to run.
                               type: string
                               minLength: 1
                               maxLength: 253
                             with:
-                              description: Inputs of what `uses` names.
+                              description: Inputs to pass to the Action or Workflow in `uses`.
                               type: object
                               maxProperties: 64
                               additionalProperties:
                                 x-kubernetes-preserve-unknown-fields: true
                             suspend:
-                              description: "A gate: waits for a Resume."
+                              description: Makes the step a gate, which pauses the job until it is resumed.
                               type: object
                               properties:
                                 duration:
-                                  description: Resumes by itself after this time.
+                                  description: Time after which the gate resumes automatically.
                                   type: string
                                   pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                                   maxLength: 32
                                 message:
-                                  description: What is waited for.
+                                  description: Message that explains what the gate is waiting for.
                                   type: string
                                   maxLength: 1024
                                 outputs:
-                                  description: Values that a Resume supplies.
+                                  description: Outputs of the gate, by name. A Resume action supplies their values.
                                   type: object
                                   maxProperties: 64
                                   additionalProperties:
                                     type: object
                                     properties:
                                       default:
-                                        description: Value without a supplied one.
+                                        description: Value to use if the Resume action does not supply one.
                                         type: string
                                         maxLength: 8192
                                       description:
-                                        description: Meaning.
+                                        description: Human-readable description of the output.
                                         type: string
                                         maxLength: 1024
                                       options:
-                                        description: Allowed values.
+                                        description: Values that are allowed for the output.
                                         type: array
                                         maxItems: 64
                                         x-kubernetes-list-type: atomic
@@ -336,122 +336,122 @@ spec:
                                           type: string
                                           maxLength: 8192
                             timeout-minutes:
-                              description: "`timeout`, in minutes."
+                              description: Timeout in minutes. This is an alternative to `timeout`.
                               type: number
                               minimum: 0
                               maximum: 525600
                             args:
-                              description: Not supported; refused at creation.
+                              description: Not supported. An object that sets this field is rejected.
                               x-kubernetes-preserve-unknown-fields: true
                       uses:
-                        description: Reusable Workflow that is the job.
+                        description: Name of a reusable Workflow to run as this job.
                         type: string
                         minLength: 1
                         maxLength: 253
                       with:
-                        description: Inputs of what `uses` names.
+                        description: Inputs to pass to the Action or Workflow in `uses`.
                         type: object
                         maxProperties: 64
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
                       name:
-                        description: What the job is for, for who reads it.
+                        description: Human-readable name of the job.
                         type: string
                         maxLength: 256
                       container:
-                        description: "An image, or `{image, env}`: the job runs on the Runtime that is named like it."
+                        description: Container image, as a string or as `{image, env}`. The job runs on the Runtime that is named after the image.
                         x-kubernetes-preserve-unknown-fields: true
                       services:
-                        description: "Servers that live as long as the job: `{image, env, ports, options}`."
+                        description: Service containers that run for the duration of the job, each as `{image, env, ports, options}`.
                         type: object
                         maxProperties: 16
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
                       snapshot:
-                        description: Not supported; refused at creation.
+                        description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                       permissions:
-                        description: Not supported; refused at creation.
+                        description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                       concurrency:
-                        description: "A group of which one runs at a time: its name, or `{group, cancel-in-progress}`."
+                        description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress}`.
                         x-kubernetes-preserve-unknown-fields: true
                       environment:
-                        description: Not supported; refused at creation.
+                        description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                       defaults:
-                        description: What holds for steps that do not say it themselves.
+                        description: Default settings, which individual steps can override.
                         type: object
                         required:
                           - run
                         properties:
                           run:
-                            description: Of steps with `run`.
+                            description: Default settings for steps that have `run`.
                             type: object
                             properties:
                               shell:
-                                description: Shell of `run`.
+                                description: Shell that executes the `run` script.
                                 type: string
                                 maxLength: 63
                               working-directory:
-                                description: Where scripts run, from the directory of the job; may have expressions.
+                                description: Directory in which scripts run, relative to the job's directory. Can contain expressions.
                                 type: string
                                 maxLength: 1024
                       secrets:
-                        description: Not supported; refused at creation.
+                        description: Not supported. An object that sets this field is rejected.
                         x-kubernetes-preserve-unknown-fields: true
                       timeout-minutes:
-                        description: "`timeout`, in minutes."
+                        description: Timeout in minutes. This is an alternative to `timeout`.
                         type: number
                         minimum: 0
                         maximum: 525600
                 "on":
-                  description: "`schedule`, and the inputs of `workflow_dispatch` and `workflow_call`."
+                  description: Triggers of the Workflow. kruntimes reads `schedule`, and the inputs of `workflow_dispatch` and `workflow_call`.
                   x-kubernetes-preserve-unknown-fields: true
                 "true":
-                  description: The key `on` as YAML 1.1 reads it, and with it kubectl.
+                  description: Alias for `on`. YAML 1.1 parsers, including kubectl, read an unquoted `on` key as `true`.
                   x-kubernetes-preserve-unknown-fields: true
                 name:
-                  description: What its runs are shown as, without `run-name`.
+                  description: Display name for runs of this Workflow. Used if `run-name` is not set.
                   type: string
                   maxLength: 256
                 description:
-                  description: Not supported; refused at creation.
+                  description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
                 run-name:
-                  description: What a run is shown as; may have expressions.
+                  description: Display name for each run of this Workflow. Can contain expressions.
                   type: string
                   maxLength: 1024
                 permissions:
-                  description: Not supported; refused at creation.
+                  description: Not supported. An object that sets this field is rejected.
                   x-kubernetes-preserve-unknown-fields: true
                 concurrency:
-                  description: "A group of which one runs at a time: its name, or `{group, cancel-in-progress}`."
+                  description: Concurrency group, in which only one run or job is in progress at a time. Specify the group's name, or `{group, cancel-in-progress}`.
                   x-kubernetes-preserve-unknown-fields: true
                 defaults:
-                  description: What holds for steps that do not say it themselves.
+                  description: Default settings, which individual steps can override.
                   type: object
                   required:
                     - run
                   properties:
                     run:
-                      description: Of steps with `run`.
+                      description: Default settings for steps that have `run`.
                       type: object
                       properties:
                         shell:
-                          description: Shell of `run`.
+                          description: Shell that executes the `run` script.
                           type: string
                           maxLength: 63
                         working-directory:
-                          description: Where scripts run, from the directory of the job; may have expressions.
+                          description: Directory in which scripts run, relative to the job's directory. Can contain expressions.
                           type: string
                           maxLength: 1024
             status:
-              description: Whether it compiles.
+              description: Observed state of the Workflow, including whether it is valid.
               type: object
               properties:
                 observedGeneration:
-                  description: The generation that this status was computed from.
+                  description: Generation of the object that this status reflects.
                   type: integer
                   format: int64
                 jobs:
@@ -459,7 +459,7 @@ spec:
                   type: integer
                   minimum: 0
                 lastScheduleTime:
-                  description: The last time of `on.schedule` for which a run was started.
+                  description: Most recent time in `on.schedule` for which a run was started.
                   type: string
                   format: date-time
                 schedules:
@@ -487,7 +487,7 @@ spec:
                         type: string
                         format: date-time
                 conditions:
-                  description: Conditions for waiting and trouble.
+                  description: Conditions that describe the current state of the object.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
@@ -503,28 +503,28 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: Type of the condition.
                         type: string
                         maxLength: 316
                       status:
-                        description: Whether it holds.
+                        description: Status of the condition.
                         type: string
                         enum:
                           - "True"
                           - "False"
                           - Unknown
                       reason:
-                        description: One word from the reasons registry.
+                        description: Machine-readable reason for the condition's status. Run `krt explain REASON` for details.
                         type: string
                         maxLength: 1024
                       message:
-                        description: A sentence for people.
+                        description: Human-readable details about the condition.
                         type: string
                         maxLength: 32768
                       lastTransitionTime:
-                        description: When the status last changed.
+                        description: Time at which the condition's status last changed.
                         type: string
                         format: date-time
                       observedGeneration:
-                        description: Generation the condition was set for.
+                        description: Generation of the object for which the condition was set.
                         type: integer

@@ -4,7 +4,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-runs-status
   annotations:
-    kruntimes.io/description: Who may make which move of the run statechart.
+    kruntimes.io/description: Restricts which component can make each transition of the run statechart.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -29,10 +29,10 @@ spec:
       messageExpression: request.userInfo.username + ' (as ' + variables.writer + ') may not move this ' + 'Run from ' + oldObject.status.phase + ' to ' + object.status.phase + '; see docs/statecharts/run.md'
       reason: Forbidden
     - expression: variables.writer != 'agent' || (has(oldObject.status.assignedPod) && has(oldObject.status.assignedPodUID) && has(request.userInfo.extra) && 'authentication.kubernetes.io/pod-name' in request.userInfo.extra && 'authentication.kubernetes.io/pod-uid' in request.userInfo.extra && request.userInfo.extra['authentication.kubernetes.io/pod-name'] == [oldObject.status.assignedPod] && request.userInfo.extra['authentication.kubernetes.io/pod-uid'] == [oldObject.status.assignedPodUID]) || variables.override
-      messageExpression: "'only the agent of the Pod that a Run is assigned to may write its status, with the token of that very Pod; this one is assigned to ' + (has(oldObject.status.assignedPod) ? 'Pod ' + oldObject.status.assignedPod : 'no Pod')"
+      messageExpression: "'only the agent of the assigned Pod may write the status of a Run, using the token of that Pod; this Run is assigned to ' + (has(oldObject.status.assignedPod) ? 'Pod ' + oldObject.status.assignedPod : 'no Pod')"
       reason: Forbidden
     - expression: variables.writer != 'agent' || ((!has(object.status.assignedPod) || (has(oldObject.status.assignedPod) && object.status.assignedPod == oldObject.status.assignedPod)) && (!has(object.status.assignedPodUID) || (has(oldObject.status.assignedPodUID) && object.status.assignedPodUID == oldObject.status.assignedPodUID)) && (!has(object.status.assignmentEpoch) || (has(oldObject.status.assignmentEpoch) && object.status.assignmentEpoch == oldObject.status.assignmentEpoch))) || variables.override
-      messageExpression: "'an agent may give an assignment back, but not change it'"
+      messageExpression: "'an agent may clear the assignment of a Run, but may not change it'"
       reason: Forbidden
     - expression: variables.writer == 'agent' || (!has(object.status.endpoint) || (has(oldObject.status.endpoint) && object.status.endpoint == oldObject.status.endpoint)) || variables.override
       messageExpression: "'only the agent may set status.endpoint'"
@@ -55,7 +55,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-persistentworkspaces-status
   annotations:
-    kruntimes.io/description: Who may make which move of the persistent-workspace statechart.
+    kruntimes.io/description: Restricts which component can make each transition of the persistent-workspace statechart.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -97,7 +97,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-workflowruns-status
   annotations:
-    kruntimes.io/description: Who may make which move of the workflow-run statechart.
+    kruntimes.io/description: Restricts which component can make each transition of the workflow-run statechart.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -141,7 +141,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-workflowactions-status
   annotations:
-    kruntimes.io/description: Who may make which move of the workflow-action statechart.
+    kruntimes.io/description: Restricts which component can make each transition of the workflow-action statechart.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -183,7 +183,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-persistentworkspaces-agents
   annotations:
-    kruntimes.io/description: Agents change nothing of a workspace but take its cleanup finalizer away, on their own Pod only.
+    kruntimes.io/description: The only change that an agent can make to a workspace is to remove the cleanup finalizer, and only if the workspace is bound to the agent's Pod.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -205,7 +205,7 @@ spec:
       expression: "!authorizer.group('kruntimes.io').resource('persistentworkspaces').namespace(request.namespace).name(request.name).check('override').allowed()"
   validations:
     - expression: has(oldObject.metadata.deletionTimestamp) && has(oldObject.status.boundPod) && has(oldObject.status.boundPodUID) && has(request.userInfo.extra) && 'authentication.kubernetes.io/pod-name' in request.userInfo.extra && 'authentication.kubernetes.io/pod-uid' in request.userInfo.extra && request.userInfo.extra['authentication.kubernetes.io/pod-name'] == [oldObject.status.boundPod] && request.userInfo.extra['authentication.kubernetes.io/pod-uid'] == [oldObject.status.boundPodUID]
-      messageExpression: "'only the agent of the Pod that a workspace is bound to may change it, and only when it is being deleted; this one is bound to ' + (has(oldObject.status.boundPod) ? 'Pod ' + oldObject.status.boundPod : 'no Pod')"
+      messageExpression: "'an agent may only change a workspace that is bound to its Pod and is being deleted; this workspace is bound to ' + (has(oldObject.status.boundPod) ? 'Pod ' + oldObject.status.boundPod : 'no Pod')"
       reason: Forbidden
     - expression: "has(object.spec) == has(oldObject.spec) && (!has(object.spec) || object.spec == oldObject.spec) && has(object.metadata.labels) == has(oldObject.metadata.labels) && (!has(object.metadata.labels) || object.metadata.labels == oldObject.metadata.labels) && has(object.metadata.annotations) == has(oldObject.metadata.annotations) && (!has(object.metadata.annotations) || object.metadata.annotations == oldObject.metadata.annotations) && has(object.metadata.ownerReferences) == has(oldObject.metadata.ownerReferences) && (!has(object.metadata.ownerReferences) || object.metadata.ownerReferences == oldObject.metadata.ownerReferences) && (has(object.metadata.finalizers) ? object.metadata.finalizers : []) == (has(oldObject.metadata.finalizers) ? oldObject.metadata.finalizers : []).filter(f, f != 'kruntimes.io/persistent-workspace-cleanup')"
       messageExpression: "'an agent may only remove the finalizer kruntimes.io/persistent-workspace-cleanup'"
@@ -225,7 +225,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-leases-agents
   annotations:
-    kruntimes.io/description: Agents write no Lease but the one by which those of their Runtime take turns, and the one of their own Pod.
+    kruntimes.io/description: "An agent can only write two Leases: the Lease that the agents of its Runtime share, and the Lease of its Pod."
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -244,7 +244,7 @@ spec:
       expression: request.userInfo.username.contains(':runtime-') && has(request.userInfo.extra) && 'authentication.kubernetes.io/pod-uid' in request.userInfo.extra && authorizer.group('kruntimes.io').resource('persistentworkspaces').namespace(request.namespace).check('act-as-agent').allowed()
   validations:
     - expression: request.userInfo.username + '-sweep' == 'system:serviceaccount:' + request.namespace + ':' + object.metadata.name || request.userInfo.extra['authentication.kubernetes.io/pod-name'] == [object.metadata.name]
-      messageExpression: "'an agent may write only the Lease of its Runtime and that of its Pod, not ' + object.metadata.name"
+      messageExpression: "'an agent may only write the Lease of its Runtime and the Lease of its Pod, not ' + object.metadata.name"
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -261,7 +261,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-workflowruns-children
   annotations:
-    kruntimes.io/description: Only the controller makes what a WorkflowRun controls.
+    kruntimes.io/description: Only the controller can create objects that a WorkflowRun controls.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -286,7 +286,7 @@ spec:
       expression: "!authorizer.group('kruntimes.io').resource(request.resource.resource).namespace(request.namespace).check('override').allowed()"
   validations:
     - expression: "request.operation == 'UPDATE' && (has(object.metadata.ownerReferences) ? object.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'WorkflowRun' && o.apiVersion.startsWith('kruntimes.io/')).map(o, o.uid).all(uid, uid in (has(oldObject.metadata.ownerReferences) ? oldObject.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'WorkflowRun' && o.apiVersion.startsWith('kruntimes.io/')).map(o, o.uid))"
-      messageExpression: "request.userInfo.username + ' may not make an object that a WorkflowRun controls: only the controller does; leave that ownerReference out, or set its controller to false'"
+      messageExpression: request.userInfo.username + ' may not set a WorkflowRun as the controller of an object, because only the kruntimes controller may do that; remove the ownerReference, or set its controller field to false'
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -303,7 +303,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-controller-objects
   annotations:
-    kruntimes.io/description: The controller writes only ReplicaSets and identities that belong to a Runtime.
+    kruntimes.io/description: The controller can only write ReplicaSets, ServiceAccounts, RoleBindings and NetworkPolicies that belong to a Runtime.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -362,19 +362,19 @@ spec:
       expression: request.operation == 'DELETE' && variables.leftOver
   validations:
     - expression: "variables.released || (size(variables.owners) == 1 && (request.operation != 'UPDATE' || variables.leftOver || (has(oldObject.metadata.ownerReferences) ? oldObject.metadata.ownerReferences : []).filter(o, has(o.controller) && o.controller && o.kind == 'Runtime' && o.apiVersion.startsWith('kruntimes.io/')).exists(o, o.uid == variables.owners[0].uid)))"
-      messageExpression: "'the controller may write ' + request.resource.resource + ' of Runtimes only'"
+      messageExpression: "'the controller may only write ' + request.resource.resource + ' that belong to a Runtime'"
       reason: Forbidden
     - expression: request.resource.resource == 'replicasets' || variables.released || (size(variables.owners) == 1 && variables.item.metadata.name == 'runtime-' + variables.owners[0].name)
-      messageExpression: "'the controller may write only the ' + request.resource.resource + ' that is named after its Runtime'"
+      messageExpression: "'the controller may only write ' + request.resource.resource + ' that are named after their Runtime'"
       reason: Forbidden
     - expression: request.resource.resource != 'replicasets' || request.operation == 'DELETE' || (size(variables.owners) == 1 && has(object.spec.template.spec.serviceAccountName) && object.spec.template.spec.serviceAccountName == 'runtime-' + variables.owners[0].name && has(object.spec.template.metadata.labels) && 'kruntimes.io/runtime' in object.spec.template.metadata.labels && object.spec.template.metadata.labels['kruntimes.io/runtime'] == variables.owners[0].name)
-      messageExpression: "'Pods of a Runtime have its ServiceAccount and its label'"
+      messageExpression: "'the Pods of a Runtime must have the ServiceAccount and the label of that Runtime'"
       reason: Forbidden
     - expression: request.resource.resource != 'networkpolicies' || request.operation == 'DELETE' || (size(variables.owners) == 1 && has(object.spec.podSelector.matchLabels) && 'kruntimes.io/runtime' in object.spec.podSelector.matchLabels && object.spec.podSelector.matchLabels['kruntimes.io/runtime'] == variables.owners[0].name)
-      messageExpression: "'the controller may write NetworkPolicies for Pods of Runtimes only'"
+      messageExpression: "'the controller may only write NetworkPolicies that select the Pods of a Runtime'"
       reason: Forbidden
     - expression: request.resource.resource != 'rolebindings' || request.operation == 'DELETE' || (has(object.subjects) && size(object.subjects) == 1 && object.subjects[0].kind == 'ServiceAccount' && object.subjects[0].name == object.metadata.name && object.subjects[0].namespace == request.namespace)
-      messageExpression: "'the controller may bind the ServiceAccount of a Runtime only'"
+      messageExpression: "'the controller may only bind the ServiceAccount of a Runtime'"
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -391,7 +391,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-controller-pods
   annotations:
-    kruntimes.io/description: The controller changes nothing of Pods but two annotations on those of Runtimes.
+    kruntimes.io/description: The controller can only change two annotations on Pods, and only on Runtime Pods.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -409,7 +409,7 @@ spec:
       expression: request.userInfo.username == 'KRUNTIMES_CONTROLLER_USERNAME'
   validations:
     - expression: has(oldObject.metadata.labels) && 'kruntimes.io/runtime' in oldObject.metadata.labels
-      messageExpression: "'the controller may mark Pods of Runtimes only'"
+      messageExpression: "'the controller may only annotate Runtime Pods'"
       reason: Forbidden
     - expression: "has(object.spec) == has(oldObject.spec) && (!has(object.spec) || object.spec == oldObject.spec) && has(object.metadata.labels) == has(oldObject.metadata.labels) && (!has(object.metadata.labels) || object.metadata.labels == oldObject.metadata.labels) && has(object.metadata.ownerReferences) == has(oldObject.metadata.ownerReferences) && (!has(object.metadata.ownerReferences) || object.metadata.ownerReferences == oldObject.metadata.ownerReferences) && has(object.metadata.finalizers) == has(oldObject.metadata.finalizers) && (!has(object.metadata.finalizers) || object.metadata.finalizers == oldObject.metadata.finalizers) && (has(object.metadata.annotations) ? object.metadata.annotations : {}).all(k, k in ['kruntimes.io/draining', 'controller.kubernetes.io/pod-deletion-cost'] || (k in (has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}) && (has(object.metadata.annotations) ? object.metadata.annotations : {})[k] == (has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {})[k])) && (has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {}).all(k, k in ['kruntimes.io/draining', 'controller.kubernetes.io/pod-deletion-cost'] || (k in (has(object.metadata.annotations) ? object.metadata.annotations : {}) && (has(oldObject.metadata.annotations) ? oldObject.metadata.annotations : {})[k] == (has(object.metadata.annotations) ? object.metadata.annotations : {})[k]))"
       messageExpression: "'the controller may change only the annotations kruntimes.io/draining and controller.kubernetes.io/pod-deletion-cost'"
@@ -429,7 +429,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-leases-endpoints
   annotations:
-    kruntimes.io/description: Only the agent of a Pod publishes an address and a certificate in the Lease of that Pod.
+    kruntimes.io/description: Only the agent of a Pod can publish an address and a certificate in that Pod's Lease.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -468,7 +468,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-caller-keys
   annotations:
-    kruntimes.io/description: Only the run-extension-api and the gateway publish the keys that agents accept from them.
+    kruntimes.io/description: Only the extension API server and the gateway can publish the keys with which they authenticate to agents.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -510,7 +510,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-gateway-address
   annotations:
-    kruntimes.io/description: Only the installer and the gateway publish the address and the CA of the gateway.
+    kruntimes.io/description: Only the installer and the gateway can publish the gateway's address and CA.
 spec:
   failurePolicy: Fail
   matchConstraints:
