@@ -16,13 +16,13 @@ export type ExitCode = number;
 
 /** What each code means, in the order of the help. */
 export const exitCodeMeanings: readonly (readonly [code: ExitCode, meaning: string])[] = [
-  [exitCodes.succeeded, "everything that was run, or asked for, succeeded"],
-  [exitCodes.failed, "a run failed, or not everything that was asked for could be done"],
-  [exitCodes.usage, "the command line or a manifest is wrong; nothing was run"],
-  [exitCodes.timeout, "not everything was over within --timeout"],
-  [exitCodes.platform, "krt or the cluster itself failed, or cannot be reached"],
-  [exitCodes.refused, "the cluster refused: no such object, no permission, or a login that has expired"],
-  [exitCodes.attemptTimeout, "krt run: the Run ran longer than its --timeout"],
-  [exitCodes.noExitCode, "krt run: the Run failed without an exit code of its program"],
-  [exitCodes.interrupted, "interrupted by Ctrl-C, or krt run: the Run was cancelled"],
+  [exitCodes.succeeded, "all runs or requested operations succeeded"],
+  [exitCodes.failed, "a run failed, or an operation could not be completed"],
+  [exitCodes.usage, "the command line or a manifest is invalid; nothing was run"],
+  [exitCodes.timeout, "the operation did not finish within --timeout"],
+  [exitCodes.platform, "krt or the cluster failed, or the cluster is unreachable"],
+  [exitCodes.refused, "the cluster rejected the request: object not found, permission denied, or expired credentials"],
+  [exitCodes.attemptTimeout, "krt run: the Run exceeded its --timeout"],
+  [exitCodes.noExitCode, "krt run: the Run failed without an exit code from its program"],
+  [exitCodes.interrupted, "interrupted by Ctrl-C; for krt run, also when the Run was cancelled"],
 ];

@@ -68,6 +68,6 @@ function report(error: unknown, env: Environment): ExitCode {
     return error.exitCode;
   }
   const stack = error instanceof Error ? (error.stack ?? error.message) : String(error);
-  env.err.write(`krt: this is a fault of krt, not of your files: ${stack}\n`);
+  env.err.write(`krt: internal error in krt; please report it: ${stack}\n`);
   return exitCodes.platform;
 }

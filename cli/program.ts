@@ -60,27 +60,29 @@ const actions = ["suspend", "resume", "stop", "terminate", "retry"];
 
 /** What people who know other tools look for, and where it is. */
 const elsewhere: Readonly<Record<string, string>> = {
-  rerun: "Write krt workflow retry NAME.",
-  view: "Write krt workflow get NAME, or krt describe NAME for a Run.",
-  validate: "Write krt workflow lint FILE.",
-  apply: "Write kubectl apply -f FILE; krt workflow run -f FILE runs what a file holds.",
-  create: "Write kubectl create -f FILE; krt workflow run -f FILE runs what a file holds.",
-  exec: "Write krt run -- COMMAND, or krt session exec NAME -- COMMAND in a session.",
-  shell: "Write krt session shell.",
-  cp: "Write krt session cp.",
-  ps: "Write krt list.",
-  watch: "Write krt workflow watch NAME, krt logs -f NAME or krt wait NAME.",
-  call: "Write krt function call NAME.",
-  invoke: "Write krt function call NAME.",
-  deploy: "Write krt function deploy FILE.",
-  events: "krt describe NAME shows the Events of a Run.",
-  lint: "Write krt workflow lint FILE.",
-  ui: "Write krt console.",
-  dashboard: "Write krt console.",
-  up: "Write krt local up.",
-  down: "Write krt local down.",
-  status: "Write krt list, krt workflow list or krt local status.",
-  ...Object.fromEntries(actions.map((word) => [word, `Write krt workflow ${word} NAME; a Run has krt cancel NAME.`])),
+  rerun: "Use `krt workflow retry NAME`.",
+  view: "Use `krt workflow get NAME`, or `krt describe NAME` for a Run.",
+  validate: "Use `krt workflow lint FILE`.",
+  apply: "Use `kubectl apply -f FILE`. To run the workflow in a file, use `krt workflow run -f FILE`.",
+  create: "Use `kubectl create -f FILE`. To run the workflow in a file, use `krt workflow run -f FILE`.",
+  exec: "Use `krt run -- COMMAND`, or `krt session exec NAME -- COMMAND` for a session.",
+  shell: "Use `krt session shell`.",
+  cp: "Use `krt session cp`.",
+  ps: "Use `krt list`.",
+  watch: "Use `krt workflow watch NAME`, `krt logs -f NAME` or `krt wait NAME`.",
+  call: "Use `krt function call NAME`.",
+  invoke: "Use `krt function call NAME`.",
+  deploy: "Use `krt function deploy FILE`.",
+  events: "Use `krt describe NAME` to see the Events of a Run.",
+  lint: "Use `krt workflow lint FILE`.",
+  ui: "Use `krt console`.",
+  dashboard: "Use `krt console`.",
+  up: "Use `krt local up`.",
+  down: "Use `krt local down`.",
+  status: "Use `krt list`, `krt workflow list` or `krt local status`.",
+  ...Object.fromEntries(
+    actions.map((word) => [word, `Use \`krt workflow ${word} NAME\`. To cancel a Run, use \`krt cancel NAME\`.`]),
+  ),
 };
 
 /**
@@ -90,7 +92,7 @@ const elsewhere: Readonly<Record<string, string>> = {
  */
 export function createProgram(env: Environment, end: (code: ExitCode) => void): Command {
   const program = new Command(env.invokedAs)
-    .description("Runs short executions and workflows on warm Pods.")
+    .description("Runs scripts, workflows, sandboxes and functions on warm Kubernetes Pods.")
     .version(env.version, "--version", "show the version")
     .helpOption("-h, --help", "show help")
     .configureOutput({
@@ -108,7 +110,7 @@ export function createProgram(env: Environment, end: (code: ExitCode) => void): 
   program.showHelpAfterError(`     See ${env.invokedAs} --help.`);
   for (const add of commands) add(program, env, end);
   refuseOthers(program, env, "", elsewhere);
-  const local = program.command("local").description("a cluster on this machine, in one process");
+  const local = program.command("local").description("run and manage a local cluster, without Kubernetes");
   local.showHelpAfterError(`     See ${env.invokedAs} local --help.`);
   for (const add of [addLocalRun, addUp, addDown, addStatus, addPod, addReset]) add(local, env, end);
   refuseOthers(local, env, "local", {});

@@ -24,7 +24,7 @@ export async function clusterError(error: unknown, place: ErrorContext): Promise
     return refusal(error.message, error, exitCodes.timeout, advice);
   }
   if (error instanceof SessionEndedError) {
-    return refusal(error.message, error, exitCodes.refused, "`krt session start` opens another one.");
+    return refusal(error.message, error, exitCodes.refused, "Open a new session with `krt session start`.");
   }
   if (error instanceof OperationFailedError) return refusal(error.message, error, exitCodes.failed, undefined);
   if (error instanceof TransportError) return unreachable(error, place.server);
@@ -35,8 +35,8 @@ export async function clusterError(error: unknown, place: ErrorContext): Promise
   if (error.code === 409 && error.reason === "AlreadyExists") return taken(error, place);
   if (error.code === 422 || error.code === 400) return invalid(error);
   const exitCode = error.code >= 500 || error.code === 429 ? exitCodes.platform : exitCodes.refused;
-  const advice = error.code === 429 ? "The cluster is busy: try again later." : undefined;
-  return refusal(`the cluster answered ${error.code}: ${error.message}`, error, exitCode, advice);
+  const advice = error.code === 429 ? "The cluster is busy. Try again later." : undefined;
+  return refusal(`the cluster returned error ${error.code}: ${error.message}`, error, exitCode, advice);
 }
 
 function refusal(message: string, cause: Error, exitCode: number, advice: string | undefined): CliError {
@@ -49,21 +49,21 @@ function unreachable(error: TransportError, server: string): CliError {
   while (cause instanceof Error && cause.cause !== undefined) cause = cause.cause;
   const code = (cause as { code?: string }).code;
   const inner = cause instanceof AggregateError ? cause.errors[0] : cause;
-  const why = code === "ECONNREFUSED" ? "nothing listens there" : errorMessage(inner);
+  const why = code === "ECONNREFUSED" ? "connection refused" : errorMessage(inner);
   return refusal(
-    `the cluster at ${server} cannot be reached: ${why}`,
+    `cannot connect to the cluster at ${server}: ${why}`,
     error,
     exitCodes.platform,
-    "Is it running? `krt local up` starts one on this machine, --context chooses another one.",
+    "Check that the cluster is running, select another cluster with --context, or start a local cluster with `krt local up`.",
   );
 }
 
 function expired(error: StatusError, server: string): CliError {
   return refusal(
-    `the cluster at ${server} does not accept your login (401 Unauthorized)`,
+    `the cluster at ${server} rejected your credentials (401 Unauthorized)`,
     error,
     exitCodes.refused,
-    "The token or certificate of the kubeconfig has expired or is another cluster's: log in again.",
+    "The token or certificate in your kubeconfig has expired or belongs to another cluster. Log in again.",
   );
 }
 
@@ -75,25 +75,25 @@ function forbidden(error: StatusError): CliError {
   if (workspace !== undefined) {
     const asks = `kubectl auth can-i use persistentworkspaces.kruntimes.io/${workspace} --subresource=use -n ${home}`;
     return refusal(
-      `you may not run in workspace ${workspace} of namespace ${home} (403 Forbidden)`,
+      `you do not have permission to use workspace ${workspace} in namespace ${home} (403 Forbidden)`,
       error,
       exitCodes.refused,
-      `Ask its administrator for the right to use it; \`${asks}\` tells when you have it.`,
+      `Ask a cluster administrator for permission to use the workspace. To check your access, run \`${asks}\`.`,
     );
   }
   const [, verb, resource, group, namespace] = cannot.exec(error.message) ?? [];
   if (verb === undefined || resource === undefined) {
-    return refusal(`you may not do that: ${error.message}`, error, exitCodes.refused, undefined);
+    return refusal(`permission denied: ${error.message}`, error, exitCodes.refused, undefined);
   }
-  const where = namespace === undefined ? "in the whole cluster" : `in namespace ${namespace}`;
+  const where = namespace === undefined ? "across all namespaces" : `in namespace ${namespace}`;
   const [plural = "", subresource] = resource.split("/");
   const name = / "([^"]+)" is forbidden/.exec(error.message)?.[1];
   const target = `${group ? `${plural}.${group}` : plural}${name === undefined ? "" : `/${name}`}${subresource === undefined ? "" : ` --subresource=${subresource}`}`;
   return refusal(
-    `you may not ${verb} ${resource} ${where} (403 Forbidden)`,
+    `you do not have permission to ${verb} ${resource} ${where} (403 Forbidden)`,
     error,
     exitCodes.refused,
-    `Ask its administrator for a role; \`kubectl auth can-i ${verb} ${target}${namespace === undefined ? " -A" : ` -n ${namespace}`}\` tells when you have it.`,
+    `Ask a cluster administrator for this permission. To check your access, run \`kubectl auth can-i ${verb} ${target}${namespace === undefined ? " -A" : ` -n ${namespace}`}\`.`,
   );
 }
 
@@ -101,10 +101,10 @@ async function notFound(error: StatusError, place: ErrorContext): Promise<CliErr
   const { name, kind: plural, group } = error.status.details ?? {};
   if (name === undefined || name === "" || plural === undefined) {
     return refusal(
-      `the cluster at ${place.server} does not know the kinds of kruntimes`,
+      `the cluster at ${place.server} does not have the kruntimes resource types`,
       error,
       exitCodes.refused,
-      "Is kruntimes installed there? --context chooses another cluster.",
+      "Check that kruntimes is installed on the cluster, or select another cluster with --context.",
     );
   }
   if (plural === namespaces.plural && !group) return missingNamespace(name, place, error);
@@ -113,7 +113,7 @@ async function notFound(error: StatusError, place: ErrorContext): Promise<CliErr
   if (missing !== undefined) return missing;
   const what = resource?.kind ?? plural;
   return refusal(
-    `there is no ${what} ${name} in namespace ${place.namespace}`,
+    `${what} "${name}" not found in namespace ${place.namespace}`,
     error,
     exitCodes.refused,
     resource === undefined ? undefined : await nameAdvice(resource, name, place),
@@ -123,8 +123,8 @@ async function notFound(error: StatusError, place: ErrorContext): Promise<CliErr
 function taken(error: StatusError, { namespace }: ErrorContext): CliError {
   const { name = "", kind: plural = "" } = error.status.details ?? {};
   const what = ownResources.find((one) => typeof one === "object" && one.plural === plural)?.kind ?? plural;
-  const advice = "Choose another name, or leave it out: then the server makes one up.";
-  return refusal(`there is a ${what} ${name} in namespace ${namespace} already`, error, exitCodes.refused, advice);
+  const advice = "Choose another name, or omit the name to have one generated.";
+  return refusal(`${what} "${name}" already exists in namespace ${namespace}`, error, exitCodes.refused, advice);
 }
 
 /** The commands that list what others show by name. */
@@ -144,7 +144,8 @@ export async function nameAdvice(
   const { kind, plural } = resource;
   // As in `kubectl get runs`.
   const asked = kindCalled(name);
-  if (asked !== undefined) return `\`krt ${lists[asked]}\` lists ${asked}s; a name stands without its kind.`;
+  if (asked !== undefined)
+    return `To list ${asked}s, run \`krt ${lists[asked]}\`. To select one, give only its name, without the kind.`;
   try {
     // Who may not read other kinds gets the advice for this one.
     const other = await namesake(resource, name, { client, namespace }).catch(() => undefined);
@@ -155,13 +156,13 @@ export async function nameAdvice(
     if (meant !== undefined) return `Did you mean ${meant}?`;
     if (names.length === 0) {
       const local =
-        resource === runtimes ? " On a cluster of this machine `krt local up --runtimes bash` makes one." : "";
-      return `The namespace has no ${kind}; -n chooses another one.${local}`;
+        resource === runtimes ? " On a local cluster, create a Runtime with `krt local up --runtimes bash`." : "";
+      return `The namespace has no ${kind}s. Use -n to select another namespace.${local}`;
     }
     const shown = names.slice(0, 5).join(", ");
-    return `The namespace has ${shown}${names.length > 5 ? " and others" : ""}; -n chooses another one.`;
+    return `The namespace has ${shown}${names.length > 5 ? " and others" : ""}. Use -n to select another namespace.`;
   } catch {
-    return `See kubectl get ${plural} -n ${namespace}.`;
+    return `To list them, run \`kubectl get ${plural} -n ${namespace}\`.`;
   }
 }
 
@@ -171,12 +172,12 @@ const namesakes: Readonly<Record<string, readonly (readonly [ResourceType<KubeOb
     Run: [
       [
         workflowRuns,
-        (name) => `\`krt workflow get ${name}\` shows it, \`krt logs workflowrun/${name}\` what it printed.`,
+        (name) => `Use \`krt workflow get ${name}\` for its status, or \`krt logs workflowrun/${name}\` for its logs.`,
       ],
     ],
     WorkflowRun: [
-      [workflows, (name) => `\`krt workflow list --workflow ${name}\` lists its runs.`],
-      [runs, (name) => `\`krt describe ${name}\` shows it, \`krt logs ${name}\` what it printed.`],
+      [workflows, (name) => `Use \`krt workflow list --workflow ${name}\` to list its runs.`],
+      [runs, (name) => `Use \`krt describe ${name}\` for its status, or \`krt logs ${name}\` for its logs.`],
     ],
   };
 
@@ -189,7 +190,7 @@ async function namesake(
   const name = text.slice(text.indexOf("/") + 1);
   for (const [resource, advice] of namesakes[kind] ?? []) {
     const { items } = await client.of(resource).list({ namespace, fieldSelector: `metadata.name=${name}` });
-    if (items.length > 0) return `There is a ${resource.kind} ${name}: ${advice(name)}`;
+    if (items.length > 0) return `${name} is a ${resource.kind}. ${advice(name)}`;
   }
   return undefined;
 }
@@ -205,7 +206,7 @@ export async function namespaceProblem(place: ErrorContext): Promise<CliError | 
 }
 
 async function missingNamespace(name: string, { client }: ErrorContext, cause: Error): Promise<CliError> {
-  let advice = `Create it with kubectl create namespace ${name}, or choose another one with -n.`;
+  let advice = `Create it with \`kubectl create namespace ${name}\`, or select another namespace with -n.`;
   try {
     const { items } = await client.of(namespaces).list({ limit: 500 });
     const meant = closest(
@@ -216,12 +217,12 @@ async function missingNamespace(name: string, { client }: ErrorContext, cause: E
   } catch {
     // Who may not list namespaces gets the general advice.
   }
-  return refusal(`there is no namespace ${name}`, cause, exitCodes.refused, advice);
+  return refusal(`namespace "${name}" not found`, cause, exitCodes.refused, advice);
 }
 
 function invalid(error: StatusError): CliError {
   const causes = error.status.details?.causes ?? [];
   const details = causes.map(({ field, message }) => [field, message].filter(Boolean).join(": "));
-  const message = details.length === 0 ? error.message : "the cluster refuses it:";
+  const message = details.length === 0 ? error.message : "the cluster rejected the request:";
   return new CliError(message, { details, exitCode: exitCodes.usage, cause: error });
 }

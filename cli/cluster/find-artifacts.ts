@@ -37,12 +37,12 @@ export function pickArtifact(entries: readonly ArtifactEntry[], name: string, ho
   if (first !== undefined && found.length === 1) return first;
   const names = entries.map(longName);
   if (first !== undefined) {
-    throw new CliError(`${holder} has several artifacts ${name}`, {
-      advice: `Write ${found.map(longName).join(" or ")}.`,
+    throw new CliError(`${holder} has more than one artifact named "${name}"`, {
+      advice: `Specify ${found.map(longName).join(" or ")}.`,
     });
   }
-  const there = names.length === 0 ? "It has none at all." : `It has ${names.join(", ")}.`;
-  throw new CliError(`${holder} has no artifact ${name}`, {
+  const there = names.length === 0 ? "It has no artifacts." : `Available artifacts: ${names.join(", ")}.`;
+  throw new CliError(`${holder} has no artifact named "${name}"`, {
     advice: suggestion(name, [...names, ...entries.map((entry) => entry.name)]) ?? there,
     exitCode: exitCodes.refused,
   });

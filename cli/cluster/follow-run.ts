@@ -32,13 +32,15 @@ export async function followRun(run: Run, session: Session): Promise<ExitCode> {
     const onChange = ({ status }: Run) => {
       const why = status?.phase === "Pending" ? status.reason : undefined;
       if (why !== undefined && why !== told)
-        env.err.write(`Run ${name} waits: ${why}: ${printable(status?.message ?? "")}\n`);
+        env.err.write(`Run ${name} is waiting: ${why}: ${printable(status?.message ?? "")}\n`);
       told = why;
     };
     const ended = await waitForRun(name, { onChange, signal: leaving.signal }, session);
     await output;
     if (ended === undefined) {
-      env.err.write(`Run ${name} goes on; \`${env.invokedAs} logs -f ${name}\` shows its output\n`);
+      env.err.write(
+        `Run ${name} continues in the background. To follow its output, run \`${env.invokedAs} logs -f ${name}\`.\n`,
+      );
       return exitCodes.interrupted;
     }
     if (ended.status?.phase !== "Succeeded") {
@@ -49,7 +51,10 @@ export async function followRun(run: Run, session: Session): Promise<ExitCode> {
     return exitCodeOf(ended);
   } catch (error) {
     if (!(error instanceof DeletedError)) throw error;
-    throw new CliError(error.message, { exitCode: exitCodes.noExitCode, advice: "Somebody else deleted it." });
+    throw new CliError(error.message, {
+      exitCode: exitCodes.noExitCode,
+      advice: "Another user or process deleted the Run.",
+    });
   } finally {
     leaving.abort();
     stopAsking();
@@ -69,6 +74,6 @@ async function showOutput(name: string, session: Session, signal: AbortSignal): 
     // Of a Run that was deleted the watch tells.
     if (isMissing(thrown)) return;
     const error = await clusterError(thrown, session);
-    session.env.err.write(`krt: the output of Run ${name} cannot be shown: ${errorMessage(error)}\n`);
+    session.env.err.write(`krt: cannot show the output of Run ${name}: ${errorMessage(error)}\n`);
   }
 }

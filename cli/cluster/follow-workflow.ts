@@ -61,14 +61,16 @@ export async function followWorkflowRun(
     }
   } catch (error) {
     if (!(error instanceof DeletedError)) throw error;
-    throw new CliError(error.message, { exitCode: exitCodes.failed, advice: "What is deleted never ends." });
+    throw new CliError(error.message, { exitCode: exitCodes.failed, advice: "A deleted WorkflowRun has no result." });
   } finally {
     forget();
     leaving.abort();
     display.end();
   }
   if (whole === undefined) {
-    env.err.write(`WorkflowRun ${name} goes on; \`${env.invokedAs} workflow watch ${name}\` shows it again\n`);
+    env.err.write(
+      `WorkflowRun ${name} continues in the background. To watch it, run \`${env.invokedAs} workflow watch ${name}\`.\n`,
+    );
     return exitCodes.interrupted;
   }
   const { run: ended, used } = whole;
@@ -136,7 +138,7 @@ async function showStep(step: StepRun, display: Display, session: Session, signa
   } catch (thrown) {
     if (signal.aborted || (unconfirmed && isMissing(thrown))) return;
     const error = await clusterError(thrown, session);
-    display.note(`The output of ${label} cannot be shown: ${errorMessage(error)}`);
+    display.note(`Cannot show the output of ${label}: ${errorMessage(error)}`);
   }
 }
 

@@ -29,13 +29,13 @@ export function onInterrupt(ending: Ending, session: Session, leaving: AbortCont
     if (ended) return;
     ended = true;
     answered.abort();
-    env.err.write(`${verb[1]} ${what}; another Ctrl-C leaves at once\n`);
+    env.err.write(`${verb[1]} ${what}. Press Ctrl-C again to exit without waiting.\n`);
     try {
       await ending.end();
     } catch (thrown) {
       const error = await clusterError(thrown, session);
       const why = errorMessage(error);
-      env.err.write(`krt: ${what} cannot be ended: ${why}\n`);
+      env.err.write(`krt: could not ${verb[0].toLowerCase()} ${what}: ${why}\n`);
       leaving.abort();
     }
   };

@@ -19,10 +19,10 @@ export class LogGoneError extends CliError {
   readonly pod: string;
 
   constructor(run: string, pod: string, namespace: string, cause: Error) {
-    super(`the log of Run ${run} is gone with ${pod.replace(/^Pod/, "its Pod")}: nothing brings it back`, {
+    super(`the log of Run ${run} was deleted with ${pod} and cannot be recovered`, {
       cause,
       exitCode: exitCodes.refused,
-      advice: `\`krt describe ${run} -n ${namespace}\` tells how the Run ended. What has to outlive a Pod belongs into an artifact.`,
+      advice: `To see how the Run ended, use \`krt describe ${run} -n ${namespace}\`. To keep output after a Pod is deleted, save it as an artifact.`,
     });
     this.pod = pod;
   }
@@ -41,9 +41,9 @@ export function logError(error: unknown, run: string, { namespace }: Pick<Sessio
   const [pod, why] = [causeIn(details, "PodLogUnreadable"), causeIn(details, "NodeAnswer")];
   if (pod !== undefined) {
     return refuse(
-      `the log of Run ${run} cannot be read now: the node of Pod ${pod} does not hand it out: ${why}`,
+      `cannot read the log of Run ${run} from the node of Pod ${pod}: ${why}`,
       exitCodes.platform,
-      `\`kubectl get pod ${pod} -n ${namespace} -o wide\` and \`kubectl get nodes\` tell whether they are there; the log is there again when they are.`,
+      `Check the Pod and its node with \`kubectl get pod ${pod} -n ${namespace} -o wide\` and \`kubectl get nodes\`. You can read the log again when both are available.`,
     );
   }
   if (code === 409) {
@@ -52,33 +52,33 @@ export function logError(error: unknown, run: string, { namespace }: Pick<Sessio
   }
   if (code === 410) {
     return refuse(
-      `the node has removed what comes next in the log of Run ${run}`,
+      `the node has already deleted the next part of the log of Run ${run}`,
       exitCodes.refused,
-      `\`krt logs ${run} -n ${namespace}\` shows what is left, and how many records are missing.`,
+      `To see the remaining log and the number of missing records, run \`krt logs ${run} -n ${namespace}\`.`,
     );
   }
   if (code === 429) {
     return refuse(
-      `the log service has as many readers as it takes: ${message}`,
+      `the log service has reached its limit of concurrent readers: ${message}`,
       exitCodes.platform,
-      "Try again in a moment; more replicas (runExtensionAPI.replicas of the chart) take more readers.",
+      "Try again in a moment. To allow more readers, increase the Helm value runExtensionAPI.replicas.",
     );
   }
   if (code === 503) {
     return refuse(
-      `the log service of the cluster does not answer: ${message}`,
+      `the cluster's log service is unavailable: ${message}`,
       exitCodes.platform,
-      `\`kubectl get apiservice ${apiService}\` tells why; its Pods are those of \`kubectl get pods -A -l app.kubernetes.io/component=run-extension-api\`.`,
+      `To find the cause, run \`kubectl get apiservice ${apiService}\`. To list the service's Pods, run \`kubectl get pods -A -l app.kubernetes.io/component=run-extension-api\`.`,
     );
   }
   if (causeIn(details, "RunDeleted") !== undefined) {
-    return refuse(message, exitCodes.refused, "What is deleted has no log.");
+    return refuse(message, exitCodes.refused, "The log of a deleted Run is not available.");
   }
   if (code === 404 && unserved.test(message)) {
     return refuse(
       "the cluster has no log API",
       exitCodes.refused,
-      `Is kruntimes installed there, with runExtensionAPI.enabled=true? \`kubectl get apiservice ${apiService}\` tells; --context chooses another cluster.`,
+      `Check that kruntimes is installed with runExtensionAPI.enabled=true (\`kubectl get apiservice ${apiService}\`), or select another cluster with --context.`,
     );
   }
   return error;

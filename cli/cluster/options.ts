@@ -9,11 +9,11 @@ export interface ClusterFlags {
 
 /** The flags that select the cluster and the namespace. */
 export const clusterOptions = (): readonly Option[] => [
-  new Option("-n, --namespace <name>", "namespace (default: that of the context)"),
-  new Option("--context <name>", "context of the kubeconfig (default: the current one)"),
+  new Option("-n, --namespace <name>", "namespace to use (default: the context's namespace)"),
+  new Option("--context <name>", "kubeconfig context to use (default: the current context)"),
   new Option(
     "--kubeconfig <file>",
-    "kubeconfig (default: $KUBECONFIG, ~/.kube/config, or the service account of a Pod)",
+    "path to the kubeconfig file (default: $KUBECONFIG, ~/.kube/config, or the Pod's service account)",
   ),
 ];
 

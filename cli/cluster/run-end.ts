@@ -35,10 +35,10 @@ const beforeProgram: readonly (string | undefined)[] = [
 /** Why a Run has printed nothing: `has not begun: NoReadyPods: ...`; undefined for one whose program has begun. */
 export function notBegun(run: Run): string | undefined {
   const { phase = "Pending", reason, message, startTime, attempt = 0 } = run.status ?? {};
-  if (hasEnded(run) && beforeProgram.includes(reason)) return `failed before its program began: it ${endOf(run)}`;
+  if (hasEnded(run) && beforeProgram.includes(reason)) return `failed before its program started: it ${endOf(run)}`;
   if (startTime !== undefined || attempt > 1) return undefined;
   if (hasEnded(run)) return `never ran: it ${endOf(run)}`;
-  return `has not begun: ${[reason ?? phase, message?.split("\n")[0]].filter(Boolean).join(": ")}`;
+  return `has not started: ${[reason ?? phase, message?.split("\n")[0]].filter(Boolean).join(": ")}`;
 }
 
 /** What to do about a reason; undefined when the registry does not know it. */

@@ -19,7 +19,7 @@ export async function readLog(
 ): Promise<Batches> {
   const onTrouble = ({ message }: Error) =>
     env.err.write(
-      `krt: the log of Run ${name} is interrupted: ${message}; it goes on where it was as soon as it can\n`,
+      `krt: the log stream of Run ${name} was interrupted: ${message}; reconnecting to resume from the same position\n`,
     );
   const logs = createLogs({ transport: client.transport, clock: env.clock, random: env.random, onTrouble });
   const told = (error: unknown) => logError(error, name, { namespace });

@@ -10,5 +10,5 @@ export function shellAdvice({ spec, status }: Run): string | undefined {
   const isLine = source === undefined && others.length === 0 && forShell.test(program);
   if (!isLine || status?.reason !== "StartFailed") return undefined;
   const quoted = program.replaceAll("'", String.raw`'\''`);
-  return `A command is a program with its arguments. For a line of a shell write bash -c '${quoted}' behind the --.`;
+  return `The command is not run by a shell. To use shell syntax, put bash -c '${quoted}' after the --.`;
 }

@@ -44,15 +44,15 @@ export async function showWorkflowLogs(
   const follow = options.follow === true && !hasEnded(run.status?.phase);
   const ids = Object.keys(run.status?.jobs ?? {});
   if (job !== undefined && ids.length > 0 && !ids.includes(job)) {
-    throw new CliError(`WorkflowRun ${name} has no job ${job}`, {
-      advice: suggestion(job, ids) ?? `It has ${ids.filter((id) => !id.includes(".")).join(", ")}.`,
+    throw new CliError(`WorkflowRun ${name} has no job named "${job}"`, {
+      advice: suggestion(job, ids) ?? `Available jobs: ${ids.filter((id) => !id.includes(".")).join(", ")}.`,
     });
   }
   const begun = await readSteps(run, session);
   const isWanted = (step: StepRun) =>
     (job === undefined || `${step.job}.`.startsWith(`${job}.`)) &&
     (!failed || (!step.earlier && begun.failed.has(step.runName)));
-  if (failed && !begun.steps.some(isWanted)) session.env.err.write("krt: no step has failed there\n");
+  if (failed && !begun.steps.some(isWanted)) session.env.err.write("krt: no failed steps found\n");
   const printer = new Printer({ ...options, follow }, { timestamps, isWanted }, session);
   if (attempt === undefined) tellMissing(begun, session);
   const steps = ofAttempt(begun.steps, attempt);
@@ -78,17 +78,19 @@ async function readSteps(run: WorkflowRun, session: Session): Promise<Steps> {
 
 /** What is not shown for want of the right to list a kind. */
 const unseen: Readonly<Record<string, string>> = {
-  runs: "what earlier attempts printed",
-  workflowruns: "what the Workflows printed that jobs use",
+  runs: "the output of earlier attempts",
+  workflowruns: "the output of called Workflows",
 };
 
 /** Who may not list a kind may not be told that something of it is gone. */
 function tellMissing({ gone, hidden }: Steps, { env, namespace }: Session): void {
   for (const plural of hidden) {
-    env.err.write(`krt: you may not list ${plural} in namespace ${namespace}: ${unseen[plural]} is not shown\n`);
+    env.err.write(
+      `krt: you do not have permission to list ${plural} in namespace ${namespace}, so ${unseen[plural]} is not shown\n`,
+    );
   }
   if (hidden.length > 0 || gone.length === 0) return;
-  env.err.write(`krt: the Runs of ${gone.join(", ")} are gone, with what they printed\n`);
+  env.err.write(`krt: the Runs of ${gone.join(", ")} were deleted, so their output is not available\n`);
 }
 
 async function showAsTheyBegin(
@@ -104,7 +106,10 @@ async function showAsTheyBegin(
     await followSteps(run, options, session);
   } catch (error) {
     if (!(error instanceof DeletedError)) throw error;
-    throw new CliError(error.message, { exitCode: exitCodes.failed, advice: "What is deleted has no log." });
+    throw new CliError(error.message, {
+      exitCode: exitCodes.failed,
+      advice: "The logs of a deleted WorkflowRun are not available.",
+    });
   }
 }
 
@@ -151,7 +156,7 @@ class Printer {
         this.#gone.push({ label, pod: error.pod });
         return;
       }
-      tell(env, new CliError(`the output of ${label} cannot be shown: ${error.message}`));
+      tell(env, new CliError(`cannot show the output of ${label}: ${error.message}`));
     }
   }
 
@@ -160,8 +165,11 @@ class Printer {
     const gone = this.#gone.splice(0);
     if (gone.length === 0) return;
     const [labels, pods] = [new Set(gone.map(({ label }) => label)), new Set(gone.map(({ pod }) => pod))];
-    const message = `the output of ${[...labels].join(", ")} is gone with ${[...pods].join(", ")}: nothing brings it back`;
-    tell(this.#session.env, new CliError(message, { advice: "What has to outlive a Pod belongs into an artifact." }));
+    const message = `the output of ${[...labels].join(", ")} was deleted with ${[...pods].join(", ")} and cannot be recovered`;
+    tell(
+      this.#session.env,
+      new CliError(message, { advice: "To keep output after a Pod is deleted, save it as an artifact." }),
+    );
   }
 
   #write(item: LogItem, label: string, color: Paint): void {

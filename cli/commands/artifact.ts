@@ -21,40 +21,42 @@ interface DownloadFlags extends ClusterFlags {
 
 /** `krt artifact` */
 export const addArtifact: AddCommand = (parent, env, end) => {
-  const artifact = parent.command("artifact").description("list and download what Runs and WorkflowRuns have stored");
+  const artifact = parent.command("artifact").description("list and download the artifacts of Runs and WorkflowRuns");
   artifact.showHelpAfterError(`     See ${env.invokedAs} artifact --help.`);
   const list = artifact
     .command("list")
     .alias("ls")
     .description("Lists the artifacts of a Run or a WorkflowRun.")
     .argument("<NAME>", "name of a Run or a WorkflowRun")
-    .option("-o, --output <format>", "json or name (default: a table)")
+    .option("-o, --output <format>", "output format: json or name (default: a table)")
     .action(async (name: string, flags: ListFlags) => {
       end(await inCluster(flags, env, (session) => listArtifacts(name, flags.output, session)));
     });
-  withExamples(withClusterOptions(list), env, "artifact list", [["Of a WorkflowRun", "artifact list ci-x7k2p"]]);
+  withExamples(withClusterOptions(list), env, "artifact list", [
+    ["List the artifacts of a WorkflowRun", "artifact list ci-x7k2p"],
+  ]);
 
   const download = artifact
     .command("download")
     .description(
-      "Downloads an artifact through a Pod of the Runtime, and verifies size and digest. A download that broke off goes on where it was.",
+      "Downloads an artifact through one of the Runtime's Pods, and verifies its size and digest. An interrupted download resumes where it stopped.",
     )
     .argument("<NAME>", "name of a Run or a WorkflowRun")
     .argument("<ARTIFACT>", "name of the artifact, or JOB/ARTIFACT")
-    .option("--to <file>", "file to write (default: the name of the artifact; .tar.gz behind it for a directory)")
-    .option("--overwrite", "replace the file if it is there")
+    .option("--to <file>", "destination file (default: the artifact's name, with .tar.gz appended for a directory)")
+    .option("--overwrite", "replace the file if it already exists")
     .action(async (name: string, artifactName: string, flags: DownloadFlags) => {
       end(await inCluster(flags, env, (session) => downloadArtifact(name, artifactName, flags, session)));
     });
   withExamples(withClusterOptions(download), env, "artifact download", [
-    ["Into a file of another name", "artifact download ci-x7k2p build/dist.tgz --to /tmp/dist.tgz"],
+    ["Download an artifact to a specific file", "artifact download ci-x7k2p build/dist.tgz --to /tmp/dist.tgz"],
   ]);
 };
 
 async function listArtifacts(name: string, format: string | undefined, session: Session): Promise<ExitCode> {
   const { out, err } = session.env;
   if (format !== undefined && format !== "json" && format !== "name") {
-    throw new CliError(`artifacts have no output format ${format}`, { advice: "Write -o json or -o name." });
+    throw new CliError(`unsupported output format "${format}" for artifacts`, { advice: "Use -o json or -o name." });
   }
   const entries = await artifactsOf(name, session);
   if (format === "json")
@@ -91,7 +93,9 @@ async function downloadArtifact(
   const path =
     flags.to ?? `${entry.name}${entry.ref.type === "Directory" && !/\.t(ar\.)?gz$/.test(entry.name) ? ".tar.gz" : ""}`;
   if (flags.to === undefined && !isLocalName(path)) {
-    throw new CliError(`${path} is not a valid file name on this machine`, { advice: "Name another file with --to." });
+    throw new CliError(`${path} is not a valid file name on this machine`, {
+      advice: "Choose another file with --to.",
+    });
   }
   const artifacts = createArtifacts({ client, files: env.downloads, clock: env.clock, random: env.random });
   try {
@@ -121,13 +125,13 @@ function readable(error: unknown, path: string): unknown {
     return new CliError(error.message, {
       exitCode: exitCodes.failed,
       cause: error,
-      advice: "Nothing was written; try again.",
+      advice: "No file was written. Try again.",
     });
   }
   const { code } = error as { code?: unknown };
   if (typeof code !== "string") return error;
-  return new CliError(`${path} cannot be written: ${error.message}`, {
+  return new CliError(`cannot write ${path}: ${error.message}`, {
     cause: error,
-    advice: "Name another file with --to.",
+    advice: "Choose another file with --to.",
   });
 }

@@ -15,20 +15,24 @@ export const addCancel: AddCommand = (parent, env, end) => {
   const command = parent
     .command("cancel")
     .summary("cancel Runs")
-    .description("Asks Runs to end: what has not started never does, what runs is ended. It cannot be taken back.")
+    .description(
+      "Cancels Runs. A pending Run never starts, and a running Run is stopped. You cannot undo a cancellation.",
+    )
     .argument("<NAME...>", "names of Runs")
-    .option("--message <text>", "why, for people")
+    .option("--message <text>", "reason for the cancellation, recorded in the Run")
     .action(async (names: string[], flags: Flags) => {
       const cancelOne = (session: Session) => async (name: string) => {
         const run = await cancelRun(name, flags.message, session);
         env.out.write(
-          hasEnded(run) ? `Run ${name} had ended before: it ${endOf(run)}\n` : `Run ${name} is asked to end\n`,
+          hasEnded(run)
+            ? `Run ${name} has already finished: it ${endOf(run)}\n`
+            : `Requested cancellation of Run ${name}\n`,
         );
         return undefined;
       };
       end(await inCluster(flags, env, (session) => forEachName(runs, names, session, cancelOne(session))));
     });
   withExamples(withClusterOptions(command), env, "cancel", [
-    ["Two Runs, with a reason", 'cancel a b --message "wrong input"'],
+    ["Cancel two Runs and give a reason", 'cancel a b --message "wrong input"'],
   ]);
 };

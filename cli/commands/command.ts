@@ -43,7 +43,7 @@ export function refuseOthers(
     const known = Object.hasOwn(elsewhere, word) ? elsewhere[word] : suggestion(word, here);
     const words = [path, word].filter(Boolean).join(" ");
     const help = [invokedAs, path, "--help"].filter(Boolean).join(" ");
-    throw new CliError(`there is no command ${words}`, { advice: known ?? `See ${help}.` });
+    throw new CliError(`unknown command "${words}"`, { advice: known ?? `See ${help}.` });
   });
 }
 
@@ -51,7 +51,7 @@ export function refuseOthers(
 export function duration(text: string): number {
   const ms = parseDuration(text);
   if (ms === undefined || ms <= 0 || ms > maxDurationMs) {
-    throw new InvalidArgumentError("Write a duration such as 90s, 5m or 1h.");
+    throw new InvalidArgumentError("Use a duration such as 90s, 5m or 1h.");
   }
   return ms;
 }
@@ -62,8 +62,8 @@ export const wholeNumber =
   (text: string): number => {
     const value = Number(text);
     if (!/^\d+$/.test(text) || value < least || value > most) {
-      const bounds = most === Number.MAX_SAFE_INTEGER ? `${least} on` : `${least} to ${most}`;
-      throw new InvalidArgumentError(`Write a whole number from ${bounds}.`);
+      const bounds = most === Number.MAX_SAFE_INTEGER ? `of at least ${least}` : `from ${least} to ${most}`;
+      throw new InvalidArgumentError(`Use a whole number ${bounds}.`);
     }
     return value;
   };
@@ -74,8 +74,8 @@ export const collected = (value: string, before: readonly string[] = []): string
 /** Reads `KEY=VALUE`, given several times, into a record. */
 export function pairs(text: string, before: Readonly<Record<string, string>> = {}): Record<string, string> {
   const at = text.indexOf("=");
-  if (at < 1) throw new InvalidArgumentError("Write KEY=VALUE.");
+  if (at < 1) throw new InvalidArgumentError("Use the format KEY=VALUE.");
   const key = text.slice(0, at);
-  if (Object.hasOwn(before, key)) throw new InvalidArgumentError(`${key} has a value already; give it once.`);
+  if (Object.hasOwn(before, key)) throw new InvalidArgumentError(`${key} is set more than once.`);
   return { ...before, [key]: text.slice(at + 1) };
 }

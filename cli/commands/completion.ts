@@ -17,30 +17,30 @@ export const addCompletion: AddCommand = (parent, env, end) => {
     .command("completion")
     .summary("print a completion script for a shell")
     .description(
-      "Prints a script that completes commands, flags, and the names of what is in the cluster, in bash, zsh or fish.",
+      "Prints a completion script for bash, zsh or fish. The script completes commands, flags, and the names of objects in the cluster.",
     )
     .argument("<SHELL>", shells.join(", "))
     .action((shell: string) => {
       const script = Object.hasOwn(completionScripts, shell) ? completionScripts[shell] : undefined;
       if (script === undefined) {
-        throw new CliError(`there is no completion for ${shell}`, {
-          advice: suggestion(shell, shells) ?? `There is one for ${shells.join(", ")}.`,
+        throw new CliError(`completion is not supported for the shell "${shell}"`, {
+          advice: suggestion(shell, shells) ?? `Supported shells: ${shells.join(", ")}.`,
         });
       }
       env.out.write(script);
       end(exitCodes.succeeded);
     });
   withExamples(command, env, "completion", [
-    ["In each bash, from ~/.bashrc", 'eval "$(krt completion bash)"'],
-    ["In each zsh, from ~/.zshrc after compinit", 'eval "$(krt completion zsh)"'],
-    ["In each fish", "completion fish > ~/.config/fish/completions/krt.fish"],
+    ["For bash, add this line to ~/.bashrc", 'eval "$(krt completion bash)"'],
+    ["For zsh, add this line to ~/.zshrc after compinit", 'eval "$(krt completion zsh)"'],
+    ["For fish, save the script", "completion fish > ~/.config/fish/completions/krt.fish"],
   ]);
   parent
     .command("__complete", { hidden: true })
     .argument("[WORD...]")
     .option(
       "--kubectl",
-      "as kubectl asks its plug-ins: the last word is unfinished, and the answer says whether files may stand there",
+      "use kubectl's plugin completion protocol: the last word is incomplete, and the output ends with a directive for file completion",
     )
     .action(async (words: string[], { kubectl }: { readonly kubectl?: true }) => {
       const { candidates } = await import("../completion/candidates.ts");

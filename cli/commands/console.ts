@@ -20,13 +20,17 @@ const usualPort = 5787;
 export const addConsole: AddCommand = (parent, env, end) => {
   const command = parent
     .command("console")
-    .summary("see and steer everything in a browser")
+    .summary("open the web console")
     .description(
-      "Opens a page with WorkflowRuns, their jobs, steps and logs, as they go on. It is served on this machine for you alone, and does " +
-        "everything with the rights of your kubeconfig; without one it shows the local cluster. Ctrl-C ends it.",
+      "Opens a web console with a live view of WorkflowRuns and their jobs, steps and logs. The console is served on this machine, only for you, and " +
+        "acts with the permissions of your kubeconfig. If you have no kubeconfig, it connects to the local cluster. Press Ctrl-C to stop it.",
     )
-    .option("--port <number>", `port on 127.0.0.1 (default: ${usualPort}, or a free one)`, wholeNumber(1, 65_535))
-    .option("--no-browser", "only print the link")
+    .option(
+      "--port <number>",
+      `port to listen on at 127.0.0.1 (default: ${usualPort}, or a free port if that one is in use)`,
+      wholeNumber(1, 65_535),
+    )
+    .option("--no-browser", "print the link without opening a browser")
     .action(async (flags: Flags) => {
       await inCluster(await withLocal(flags, env), env, async ({ client, server, namespace }) => {
         // Only this command needs a web server.
@@ -34,7 +38,7 @@ export const addConsole: AddCommand = (parent, env, end) => {
         const { clock, random } = env;
         const options = { client, server, namespace, clock, random };
         const running = await ownConsole(options, flags.port ?? usualPort, flags.port === undefined).catch(refused);
-        env.out.write(`The console of ${server} is at\n  ${running.link}\nCtrl-C ends it.\n`);
+        env.out.write(`The console for ${server} is available at\n  ${running.link}\nPress Ctrl-C to stop it.\n`);
         if (flags.browser && env.out.isTerminal) env.openInBrowser(running.link);
         await aborted(env.interrupted);
         await running.close();
@@ -42,8 +46,8 @@ export const addConsole: AddCommand = (parent, env, end) => {
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(command), env, "console", [
-    ["Of the current kubeconfig, or the local cluster", "console"],
-    ["Of another context, beginning with a namespace", "console --context staging -n ci"],
+    ["Open the console for the current context or the local cluster", "console"],
+    ["Open the console for another context, starting in the namespace ci", "console --context staging -n ci"],
   ]);
 };
 
@@ -64,7 +68,7 @@ function refused(error: unknown): never {
   const { code, message } = error as NodeJS.ErrnoException;
   const isTaken = code === "EADDRINUSE" || code === "EACCES";
   if (!isTaken) throw error;
-  throw new CliError(`the console cannot be served: ${message}`, {
+  throw new CliError(`cannot start the console: ${message}`, {
     advice: "Choose another port with --port.",
     cause: error,
   });

@@ -17,17 +17,17 @@ export const addDelete: AddCommand = (parent, env, end) => {
   const command = parent
     .command("delete")
     .summary("delete Runs")
-    .description("Deletes Runs, by name or by what they have in common. What still runs is ended first.")
+    .description("Deletes Runs by name, label, phase or Runtime. A Run that is still running is stopped first.")
     .argument("[NAME...]", "names of Runs")
-    .option("-l, --selector <labels>", "those with these labels")
-    .option("--phase <phases>", "those of these phases, e.g. Succeeded")
-    .option("-r, --runtime <name>", "those of this Runtime")
+    .option("-l, --selector <labels>", "delete the Runs that match this label selector")
+    .option("--phase <phases>", "delete the Runs in these phases, e.g. Succeeded")
+    .option("-r, --runtime <name>", "delete the Runs that use this Runtime")
     .action(async (names: string[], flags: Flags) => {
       end(await inCluster(flags, env, async (session) => deleteRuns(await chosen(names, flags, session), session)));
     });
   withExamples(withClusterOptions(command), env, "delete", [
-    ["One Run", "delete hello"],
-    ["Everything that went well", "delete --phase Succeeded"],
+    ["Delete one Run", "delete hello"],
+    ["Delete all Runs that succeeded", "delete --phase Succeeded"],
   ]);
 };
 
@@ -40,17 +40,17 @@ async function chosen(
   const { selector: labelSelector } = flags;
   const isFiltered = fieldSelector !== undefined || labelSelector !== undefined;
   if (names.length > 0 && isFiltered) {
-    throw new CliError("names and filters exclude each other", {
-      advice: "Write the names, or --selector, --phase, --runtime.",
+    throw new CliError("names cannot be combined with filters", {
+      advice: "Specify either names or filters (--selector, --phase, --runtime).",
     });
   }
   if (names.length > 0) return names;
   if (!isFiltered) {
-    throw new CliError("nothing to delete is named", { advice: "Write names, or --selector, --phase or --runtime." });
+    throw new CliError("no Runs specified", { advice: "Specify names, --selector, --phase or --runtime." });
   }
   const list = await listAll(client.of(runs), { namespace, fieldSelector, labelSelector });
   if (list.items.length === 0) {
-    throw new CliError(`there is no Run like that in namespace ${namespace}`, { advice: "Nothing was deleted." });
+    throw new CliError(`no matching Runs found in namespace ${namespace}`, { advice: "Nothing was deleted." });
   }
   return list.items.map(({ metadata }) => metadata.name);
 }

@@ -11,8 +11,10 @@ import { type AddCommand, withExamples } from "./command.ts";
 export const addDescribe: AddCommand = (parent, env, end) => {
   const command = parent
     .command("describe")
-    .summary("tell everything about Runs")
-    .description("Tells what a Run is, how it stands and why, what to do about it, and what happened to it.")
+    .summary("show details of Runs")
+    .description(
+      "Shows the details of Runs: their settings, their status and its reason, suggested next steps, and events.",
+    )
     .argument("<NAME...>", "names of Runs")
     .action(async (names: string[], flags: ClusterFlags) => {
       end(
@@ -28,7 +30,9 @@ export const addDescribe: AddCommand = (parent, env, end) => {
         }),
       );
     });
-  withExamples(withClusterOptions(command), env, "describe", [["Why does it not start?", "describe hello"]]);
+  withExamples(withClusterOptions(command), env, "describe", [
+    ["Find out why a Run has not started", "describe hello"],
+  ]);
 };
 
 /** Events are an extra: who may not read them gets the rest. */

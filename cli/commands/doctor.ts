@@ -10,7 +10,7 @@ export const addDoctor: AddCommand = (parent, env, end) => {
     .command("doctor")
     .summary("check an installation")
     .description(
-      "Checks the installation of kruntimes and the Runtimes of all namespaces, or of the one that is named, and says how to mend what it finds. It changes nothing.",
+      "Checks the kruntimes installation and its Runtimes, and suggests a fix for each problem. Checks the Runtimes in all namespaces unless you specify one with -n. This command changes nothing.",
     )
     .action(async (flags: ClusterFlags) => {
       const { examine } = await import("../doctor/examine.ts");
@@ -29,5 +29,7 @@ export const addDoctor: AddCommand = (parent, env, end) => {
       });
       end(isBroken ? exitCodes.failed : exitCodes.succeeded);
     });
-  withExamples(withClusterOptions(command), env, "doctor", [["After an installation or upgrade", "doctor"]]);
+  withExamples(withClusterOptions(command), env, "doctor", [
+    ["Check the cluster after an installation or upgrade", "doctor"],
+  ]);
 };

@@ -11,9 +11,9 @@ import { type AddCommand, withExamples } from "./command.ts";
 export const addExplain: AddCommand = (parent, env, end) => {
   const command = parent
     .command("explain")
-    .summary("tell what an object waits for, or what a reason means")
+    .summary("explain what an object is waiting for, or what a reason means")
     .description(
-      "Tells what an object waits for, since when, and who can change that; or what a reason in a status means, and what to do about it. Without arguments it lists all reasons.",
+      "Given a kind and a name, shows what the object is waiting for, how long it has waited, and who can unblock it. Given a reason from a status, explains what the reason means and what to do. Without arguments, lists all reasons.",
     )
     .argument("[KIND|REASON]", "a kind, e.g. run or wfr; or a reason, e.g. NoReadyPods")
     .argument("[NAME]", "name of the object")
@@ -30,8 +30,8 @@ export const addExplain: AddCommand = (parent, env, end) => {
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(command), env, "explain", [
-    ["Why does it wait?", "explain run hello"],
-    ["What does that mean?", "explain InsufficientCapacity"],
+    ["Find out why a Run is waiting", "explain run hello"],
+    ["Look up a reason", "explain InsufficientCapacity"],
   ]);
 };
 
@@ -40,8 +40,8 @@ export function explainLines(name: string): string[] {
   const names = Object.keys(reasons) as Reason[];
   const found = names.find((one) => one.toLowerCase() === name.toLowerCase());
   if (found === undefined) {
-    throw new CliError(`there is no reason ${name}`, {
-      advice: suggestion(name, names) ?? "Without a name all reasons are listed.",
+    throw new CliError(`unknown reason "${name}"`, {
+      advice: suggestion(name, names) ?? "To list all reasons, run `krt explain` without arguments.",
     });
   }
   const { meaning, advice } = reasons[found];

@@ -50,17 +50,21 @@ const addDeploy: AddCommand = (parent, env, end) => {
     .command("deploy")
     .summary("deploy a function")
     .description(
-      "Loads a function from a file (.py, .mjs, .js, .ts or .sh) on a warm Pod, where it stays ready for calls. " +
-        "One of the same name finishes its calls and makes room.",
+      "Loads a function from a file (.py, .mjs, .js, .ts or .sh) into a warm Pod, where it stays ready for calls. " +
+        "An existing function with the same name finishes its current calls and is then replaced.",
     )
-    .argument("<FILE>", "file with the handler")
+    .argument("<FILE>", "file that contains the handler")
     .option("--handler <function>", "name of the function in the file", "handle")
-    .option("--name <name>", "name of the function (default: that of the file)")
-    .option("-r, --runtime <name>", "Runtime that runs it (default: python, node or bash, by the file)")
-    .option("--env <name=value>", "variable of the function; may be given several times", pairs)
-    .option("--parallelism <number>", "calls at a time, each in a process of its own (default: 4)", wholeNumber(1, 64))
-    .option("--call-timeout <duration>", "longest time of one call (default: 30s)", duration)
-    .option("--idle-timeout <duration>", "end after this time without a call (default: never)", duration)
+    .option("--name <name>", "name of the deployed function (default: the file name without its extension)")
+    .option("-r, --runtime <name>", "Runtime to use (default: python, node or bash, depending on the file extension)")
+    .option("--env <name=value>", "set an environment variable for the function (repeatable)", pairs)
+    .option(
+      "--parallelism <number>",
+      "maximum number of concurrent calls, each in a separate process (default: 4)",
+      wholeNumber(1, 64),
+    )
+    .option("--call-timeout <duration>", "time limit for each call (default: 30s)", duration)
+    .option("--idle-timeout <duration>", "stop the function after this long without a call (default: never)", duration)
     .action(async (file: string, flags: DeployFlags) => {
       const { readScript } = await import("../manifests/read.ts");
       const run = functionRun(file, await readScript(file, env.files), flags);
@@ -69,34 +73,44 @@ const addDeploy: AddCommand = (parent, env, end) => {
         const { status } = await deployFunction(run, session, env.interrupted);
         if (isTerminal(status?.phase)) throw notLoaded(name, status?.message);
       });
-      env.out.write(`Function ${name} is ready; \`${env.invokedAs} function call ${name}\` calls it\n`);
+      env.out.write(`Function ${name} is ready. To call it, run \`${env.invokedAs} function call ${name}\`.\n`);
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(command), env, "function deploy", [
-    ["The function handle of greet.py", "function deploy greet.py"],
-    ["Another function of the file, with a variable", "function deploy greet.py --handler hello --env NAME=Ada"],
+    ["Deploy the handler named handle from greet.py", "function deploy greet.py"],
+    [
+      "Deploy another handler and set an environment variable",
+      "function deploy greet.py --handler hello --env NAME=Ada",
+    ],
   ]);
 };
 
 const addCall: AddCommand = (parent, env, end) => {
   const command = parent
     .command("call")
-    .summary("call a function and print its answer")
-    .description("Calls a function and prints what it answers. What it yields is printed as it comes.")
+    .summary("call a function and print its response")
+    .description(
+      "Calls a function and prints its response. If the handler yields values, each value is printed as it arrives.",
+    )
     .argument("<NAME>", "name of the function")
-    .argument("[INPUT]", "what the handler gets, as JSON (default: nothing)")
-    .option("--file <file>", "file with the input; - reads standard input")
-    .option("--type <content type>", "of the input", "application/json")
+    .argument("[INPUT]", "input for the handler, as JSON (default: no input)")
+    .option("--file <file>", "read the input from this file, or from standard input if the file is -")
+    .option("--type <content type>", "content type of the input", "application/json")
     .action(async (name: string, input: string | undefined, flags: CallFlags) => {
       if (input !== undefined && flags.file !== undefined) {
-        throw new CliError("the input is given twice", { advice: "Write it, or name a file with --file." });
+        throw new CliError("the INPUT argument cannot be combined with --file", {
+          advice: "Pass the input in only one of these ways.",
+        });
       }
       const body = await inputOf(input, flags, env);
       end(await inCluster(flags, env, (session) => call(name, body, flags.type, session)));
     });
   withExamples(withClusterOptions(command), env, "function call", [
-    ["With a value", `function call greet '{"name": "Ada"}'`],
-    ["With a file that is no JSON", "function call thumbnail --file photo.png --type image/png > small.png"],
+    ["Call a function with JSON input", `function call greet '{"name": "Ada"}'`],
+    [
+      "Call a function with a file that is not JSON",
+      "function call thumbnail --file photo.png --type image/png > small.png",
+    ],
   ]);
 };
 
@@ -105,8 +119,8 @@ const addList: AddCommand = (parent, env, end) => {
     .command("list")
     .alias("ls")
     .description("Lists functions.")
-    .option("-a, --all", "those that have ended, too")
-    .option("-A, --all-namespaces", "of all namespaces")
+    .option("-a, --all", "include functions that have ended")
+    .option("-A, --all-namespaces", "list functions in all namespaces")
     .option("-o, --output <format>", formatHelp)
     .action(async (flags: ListFlags) => {
       const keep = (run: Run) => isFunction(run) && (flags.all === true || !isTerminal(run.status?.phase));
@@ -114,20 +128,22 @@ const addList: AddCommand = (parent, env, end) => {
       await inCluster(flags, env, (session) => showList(runs, options, session));
       end(exitCodes.succeeded);
     });
-  withExamples(withClusterOptions(command), env, "function list", [["Of all namespaces", "function list -A"]]);
+  withExamples(withClusterOptions(command), env, "function list", [
+    ["List functions in all namespaces", "function list -A"],
+  ]);
 };
 
 const addDelete: AddCommand = (parent, env, end) => {
   const command = parent
     .command("delete")
-    .description("Deletes functions, after the calls that they have.")
+    .description("Deletes functions. Calls that are in progress finish first.")
     .argument("<NAME...>", "names of functions")
     .action(async (names: string[], flags: ClusterFlags) => {
       const deleteOne = (session: Session) => async (name: string) => {
         const run = await session.client.of(runs).get({ name, namespace: session.namespace });
         if (!isFunction(run)) {
-          const advice = `\`${env.invokedAs} delete ${name}\` deletes it.`;
-          throw new CliError(`Run ${name} is no function`, { advice, exitCode: exitCodes.refused });
+          const advice = `To delete it, run \`${env.invokedAs} delete ${name}\`.`;
+          throw new CliError(`Run "${name}" is not a function`, { advice, exitCode: exitCodes.refused });
         }
         await endFunction(run, session, env.interrupted);
         env.out.write(`Function ${name} deleted\n`);
@@ -135,7 +151,7 @@ const addDelete: AddCommand = (parent, env, end) => {
       };
       end(await inCluster(flags, env, (session) => forEachName(runs, names, session, deleteOne(session))));
     });
-  withExamples(withClusterOptions(command), env, "function delete", [["One function", "function delete greet"]]);
+  withExamples(withClusterOptions(command), env, "function delete", [["Delete one function", "function delete greet"]]);
 };
 
 const runtimesByEnding: Readonly<Record<string, string>> = {
@@ -155,8 +171,8 @@ export function functionRun(path: string, source: string, flags: DeployFlags): N
   const [, stem = "", ending = ""] = /^(.*)\.(\w+)$/.exec(file) ?? [];
   const runtime = runtimesByEnding[ending];
   if (stem === "" || runtime === undefined) {
-    throw new CliError(`${path} tells no language`, {
-      advice: `Name the file with one of the endings ${Object.keys(runtimesByEnding).join(", ")}.`,
+    throw new CliError(`cannot determine the language of ${path} from its extension`, {
+      advice: `Use one of these file extensions: ${Object.keys(runtimesByEnding).join(", ")}.`,
     });
   }
   const name =
@@ -194,7 +210,7 @@ async function inputOf(
     return file === "-" ? await files.readInput() : await files.read(file);
   } catch (error) {
     const why = errorMessage(error);
-    throw new CliError(`${file} cannot be read: ${why}`, { cause: error });
+    throw new CliError(`cannot read ${file}: ${why}`, { cause: error });
   }
 }
 
@@ -220,11 +236,11 @@ async function call(name: string, body: Uint8Array, contentType: string, session
 /** What stopped a call, for people; refusals of the cluster stay what they are. */
 function callError(name: string, error: unknown, invokedAs: string): unknown {
   if (error instanceof NoGatewayError) {
-    const advice = "Install the chart with gateway.enabled=true, or start a local cluster with krt local up.";
+    const advice = "Install the Helm chart with gateway.enabled=true, or start a local cluster with `krt local up`.";
     return new CliError(error.message, { advice, exitCode: exitCodes.refused, cause: error });
   }
   if (error instanceof IncompleteAnswerError) {
-    const advice = `The handler failed or the connection was lost; \`${invokedAs} logs ${name}\` may show why.`;
+    const advice = `The handler failed or the connection was lost. Check the logs with \`${invokedAs} logs ${name}\`.`;
     return new CliError(error.message, { advice, exitCode: exitCodes.failed, cause: error });
   }
   if (!(error instanceof StatusError)) return error;
@@ -241,12 +257,14 @@ function callError(name: string, error: unknown, invokedAs: string): unknown {
 }
 
 const adviceFor: Readonly<Record<string, (name: string, invokedAs: string) => string>> = {
-  HandlerFailed: (name, invokedAs) => `\`${invokedAs} logs ${name}\` shows what it printed.`,
-  InvalidInput: () => "Write the input as JSON, or say what it is with --type.",
-  CallTimeout: () => "Deploy it with a longer --call-timeout, or do long work in a Run.",
-  WorkerLost: (name, invokedAs) => `Its process ended in the middle; \`${invokedAs} logs ${name}\` may say why.`,
-  TooManyCalls: () => "Try again in a moment, or deploy it with more --parallelism.",
-  AnswerTooLarge: () => "Let the function yield its answer in pieces, or store it as an artifact of a Run.",
+  HandlerFailed: (name, invokedAs) => `To see the function's output, run \`${invokedAs} logs ${name}\`.`,
+  InvalidInput: () => "Pass valid JSON, or specify the content type with --type.",
+  CallTimeout: () => "Deploy the function with a longer --call-timeout, or use a Run for long-running work.",
+  WorkerLost: (name, invokedAs) =>
+    `The function's process exited during the call. Check the logs with \`${invokedAs} logs ${name}\`.`,
+  TooManyCalls: () => "Try again in a moment, or deploy the function with a higher --parallelism.",
+  AnswerTooLarge: () =>
+    "Have the function yield its response in chunks, or use a Run and store the result as an artifact.",
 };
 
 function notLoaded(name: string, message = "it has ended"): CliError {

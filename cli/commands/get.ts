@@ -21,7 +21,7 @@ export const addGet: AddCommand = (parent, env, end) => {
     .command("get")
     .summary("show Runs by name")
     .description(
-      "Shows Runs by name, as a table or as data; other kinds as kubectl names them: workflowrun/NAME, runtimes.",
+      "Shows Runs by name, as a table or in another output format. To show other kinds, name them as you would in kubectl, e.g. workflowrun/NAME or runtimes.",
     )
     .argument("<NAME...>", "names of Runs")
     .option("-o, --output <format>", formatHelp)
@@ -30,8 +30,8 @@ export const addGet: AddCommand = (parent, env, end) => {
       end(await inCluster(flags, env, (session) => getAny(names, format, session)));
     });
   withExamples(withClusterOptions(command), env, "get", [
-    ["A Run with everything that the cluster knows of it", "get hello -o yaml"],
-    ["A value that it handed back", "get hello -o jsonpath='{.status.outputs.version}'"],
+    ["Show the full object as YAML", "get hello -o yaml"],
+    ["Print one of the Run's outputs", "get hello -o jsonpath='{.status.outputs.version}'"],
   ]);
 };
 

@@ -35,8 +35,8 @@ export function parsePhases<P extends string>(text: string, phases: readonly P[]
   return text.split(",").map((word) => {
     const found = phases.find((phase) => phase.toLowerCase() === word.trim().toLowerCase());
     if (found !== undefined) return found;
-    throw new CliError(`there is no phase ${word}`, {
-      advice: suggestion(word, phases) ?? `Phases are ${phases.join(", ")}.`,
+    throw new CliError(`unknown phase "${word}"`, {
+      advice: suggestion(word, phases) ?? `Valid phases: ${phases.join(", ")}.`,
     });
   });
 }

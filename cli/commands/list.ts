@@ -22,18 +22,18 @@ export const addList: AddCommand = (parent, env, end) => {
     .command("list")
     .alias("ls")
     .summary("list Runs")
-    .description("Lists Runs. The server picks them, so that long lists stay quick.")
-    .option("-A, --all-namespaces", "of all namespaces")
-    .option("--phase <phases>", "only of these phases, e.g. Failed,Timeout")
-    .option("-r, --runtime <name>", "only of this Runtime")
-    .option("-l, --selector <labels>", "only with these labels, e.g. team=web,tier!=test")
+    .description("Lists Runs. Filters are applied on the server, so they are fast even when there are many Runs.")
+    .option("-A, --all-namespaces", "list Runs in all namespaces")
+    .option("--phase <phases>", "only show Runs in these phases, e.g. Failed,Timeout")
+    .option("-r, --runtime <name>", "only show Runs that use this Runtime")
+    .option("-l, --selector <labels>", "only show Runs that match this label selector, e.g. team=web,tier!=test")
     .option("-o, --output <format>", formatHelp)
     // Fingers that know kubectl type it.
     .addOption(new Option("-w, --watch").hideHelp())
     .action(async (flags: Flags) => {
       if (flags.watch) {
-        throw new CliError("krt list shows what is there now", {
-          advice: "Write kubectl get runs --watch, or krt logs -f NAME for one of them.",
+        throw new CliError("krt list does not support --watch", {
+          advice: "Use `kubectl get runs --watch`, or follow one Run with `krt logs -f NAME`.",
         });
       }
       const format = parseFormat(flags.output);
@@ -48,8 +48,8 @@ export const addList: AddCommand = (parent, env, end) => {
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(command), env, "list", [
-    ["What failed, in all namespaces", "list -A --phase Failed,Timeout"],
-    ["The Runs of one Runtime with Pod, attempt, duration and message", "list -r bash -o wide"],
-    ["Names for another program", "ls --phase Running -o name"],
+    ["List failed Runs in all namespaces", "list -A --phase Failed,Timeout"],
+    ["List the Runs of one Runtime, with their Pod, attempt, duration and message", "list -r bash -o wide"],
+    ["Print only names, for use in a script", "ls --phase Running -o name"],
   ]);
 };

@@ -29,22 +29,24 @@ interface Flags extends ClusterFlags {
 export const addLogs: AddCommand = (parent, env, end) => {
   const command = parent
     .command("logs")
-    .summary("show what a Run, or a whole workflow, printed")
+    .summary("show the logs of a Run or a workflow")
     .description(
-      "Shows what a Run printed: its standard output and, on standard error, its standard error. Of a workflow what all of " +
-        "its steps printed, in all attempts of its jobs, each line with job and step before it.",
+      "Shows the logs of a Run, keeping standard output and standard error separate. For a WorkflowRun, shows the logs of " +
+        "all steps in all job attempts, and prefixes each line with its job and step.",
     )
     .argument("<NAME>", "name of a Run, or workflowrun/NAME")
-    .option("-f, --follow", "go on until the end")
-    .option("--tail <lines>", "only the newest lines, at most 500 (default: all)", wholeNumber(1, 500))
-    .option("--attempt <number>", "only this attempt of the Run, or of each job of the workflow", wholeNumber(1))
-    .option("--job <id>", "of a workflow: only this job, or this instance of its matrix")
-    .addOption(
-      new Option("--failed", "of a workflow: only the steps that have failed").conflicts(["follow", "attempt"]),
+    .option("-f, --follow", "stream the logs until the run finishes")
+    .option(
+      "--tail <lines>",
+      "only show this many of the most recent lines, up to 500 (default: all)",
+      wholeNumber(1, 500),
     )
-    .option("--since <duration>", "only what is not older, e.g. 10m", duration)
-    .option("--since-time <time>", "only what is not older, e.g. 2026-01-31T12:00:00Z")
-    .option("--timestamps", "begin each line with its time")
+    .option("--attempt <number>", "only show this attempt of the Run, or of each job in a workflow", wholeNumber(1))
+    .option("--job <id>", "only show this job or matrix instance (workflows only)")
+    .addOption(new Option("--failed", "only show failed steps (workflows only)").conflicts(["follow", "attempt"]))
+    .option("--since <duration>", "only show lines newer than this duration, e.g. 10m", duration)
+    .option("--since-time <time>", "only show lines from this time onward, e.g. 2026-01-31T12:00:00Z")
+    .option("--timestamps", "prefix each line with its timestamp")
     .action(async (name: string, flags: Flags) => {
       const { timestamps = false, job, failed } = flags;
       const options = optionsOf(flags, env);
@@ -67,10 +69,10 @@ export const addLogs: AddCommand = (parent, env, end) => {
       end(env.interrupted.aborted ? exitCodes.interrupted : code);
     });
   withExamples(withClusterOptions(command), env, "logs", [
-    ["All of it, and what comes", "logs hello -f"],
-    ["The last lines of the second attempt", "logs hello --attempt 2 --tail 20"],
-    ["What went wrong in one job", "logs release-x7k2p --job test --failed"],
-    ["All steps of a workflow, while it runs", "logs -f workflowrun/release-x7k2p"],
+    ["Show the whole log and stream new lines", "logs hello -f"],
+    ["Show the last 20 lines of the second attempt", "logs hello --attempt 2 --tail 20"],
+    ["Show the failed steps of one job", "logs release-x7k2p --job test --failed"],
+    ["Stream the logs of all steps in a workflow", "logs -f workflowrun/release-x7k2p"],
   ]);
 };
 
@@ -89,7 +91,7 @@ async function tellNotBegun(name: string, follow: boolean, { client, namespace, 
 
 function optionsOf({ follow, tail, attempt, since, sinceTime }: Flags, { clock }: Environment): RunLogOptions {
   if (since !== undefined && sinceTime !== undefined) {
-    throw new CliError("--since and --since-time exclude each other", { advice: "Write one of them." });
+    throw new CliError("--since cannot be combined with --since-time", { advice: "Use only one of them." });
   }
   const from = since === undefined ? sinceTime : timestamp(clock.now() - since);
   const place = tail === undefined ? { cursor: fromStart } : { tailLines: tail };
@@ -105,7 +107,9 @@ function parseTarget(
   const kind = kindCalled(text.slice(0, slash));
   const name = text.slice(slash + 1);
   if (kind === "Run" && isOfWorkflow)
-    throw new CliError("--job and --failed are for workflows", { advice: "Write workflowrun/NAME." });
+    throw new CliError("--job and --failed apply only to workflows", {
+      advice: "Specify the workflow as workflowrun/NAME.",
+    });
   if ((kind === "Run" || kind === "WorkflowRun") && name !== "") return { kind, name };
-  throw new CliError(`${text} names neither a Run nor a WorkflowRun`, { advice: "Write NAME or workflowrun/NAME." });
+  throw new CliError(`"${text}" does not refer to a Run or a WorkflowRun`, { advice: "Use NAME or workflowrun/NAME." });
 }

@@ -19,8 +19,8 @@ export const addMcpConfig: AddCommand = (mcp, env, end) => {
     .command("config")
     .summary("print the configuration for an MCP client")
     .description(
-      "Prints the JSON with which an MCP client starts this installation of krt. It has absolute paths, the context and the " +
-        "namespace, so it does not depend on the directory or the environment of the client. It contains no credentials.",
+      "Prints the JSON configuration that an MCP client needs to start this installation of krt. The configuration includes absolute paths, the context and the " +
+        "namespace, so it does not depend on the client's working directory or environment. It contains no credentials.",
     )
     .option("-r, --runtime <name>", "Runtime that provides the sandbox (default: bash)")
     .option("--isolated", "use a fresh Pod for each sandbox, and delete it afterwards")
@@ -50,7 +50,7 @@ export const addMcpConfig: AddCommand = (mcp, env, end) => {
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(withOpenTimeout(command, mcpOpenTimeoutMs)), env, "mcp config", [
-    ["For the current context", "mcp config --runtime python"],
-    ["For another cluster, with a fresh Pod for each client", "mcp config --context staging -n agents --isolated"],
+    ["Print the configuration for the current context", "mcp config --runtime python"],
+    ["Use another cluster, with a fresh Pod for each client", "mcp config --context staging -n agents --isolated"],
   ]);
 };

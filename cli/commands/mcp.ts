@@ -21,16 +21,16 @@ const leaseTimeoutSeconds = 60;
 export const addMcp: AddCommand = (parent, env, end) => {
   const command = parent
     .command("mcp")
-    .summary("give language-model agents a sandbox, by the Model Context Protocol")
+    .summary("run an MCP server that gives language-model agents a sandbox")
     .description(
-      "Serves the Model Context Protocol: tools that run commands and read and write files in a session of the client's own, " +
-        "which ends with the client. On standard input and output, or with --http for several clients of this machine.",
+      "Runs a Model Context Protocol (MCP) server with tools to run commands and to read and write files. Each client gets a separate session, " +
+        "which ends when the client disconnects. The server uses standard input and output by default. With --http, it serves multiple clients on this machine.",
     )
-    .option("-r, --runtime <name>", "Runtime whose Pods it uses", "bash")
-    .option("--isolated", "on a fresh Pod of its own, which is thrown away after it")
+    .option("-r, --runtime <name>", "Runtime that provides the sandbox", "bash")
+    .option("--isolated", "use a fresh Pod for each sandbox, and delete it afterwards")
     .option(
       "--http <port>",
-      "serve on this port of 127.0.0.1; the token is $KRT_MCP_TOKEN, or made up and shown",
+      "serve HTTP on this port at 127.0.0.1; clients authenticate with $KRT_MCP_TOKEN, or with a generated token that is printed at startup",
       wholeNumber(0, 65_535),
     )
     .action(async ({ runtime, http, isolated, openTimeout = mcpOpenTimeoutMs, ...flags }: Flags) => {
@@ -53,7 +53,8 @@ export const addMcp: AddCommand = (parent, env, end) => {
           },
         );
         env.err.write(`serving ${server.url}\n`);
-        if (!env.variables.KRT_MCP_TOKEN) env.err.write(`clients send the header Authorization: Bearer ${token}\n`);
+        if (!env.variables.KRT_MCP_TOKEN)
+          env.err.write(`clients must send the header Authorization: Bearer ${token}\n`);
         env.err.write(`for a named sandbox, which protocol revision 2026-07-28 requires, use ${server.url}/NAME\n`);
         await aborted(env.interrupted);
         await server.close();
@@ -62,8 +63,8 @@ export const addMcp: AddCommand = (parent, env, end) => {
     });
   withExamples(withClusterOptions(withOpenTimeout(command, mcpOpenTimeoutMs)), env, "mcp", [
     ["Print the configuration for an MCP client", "mcp config --runtime python"],
-    ["For a client that starts it", "mcp --runtime python"],
-    ["For several clients", "mcp --http 8931"],
+    ["Serve one client on standard input and output", "mcp --runtime python"],
+    ["Serve multiple clients over HTTP", "mcp --http 8931"],
   ]);
   addMcpConfig(command, env, end);
 };

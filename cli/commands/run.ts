@@ -24,20 +24,20 @@ interface Flags extends ClusterFlags {
 export const addRun: AddCommand = (parent, env, end) => {
   const command = parent
     .command("run")
-    .summary("run a command or a script, and show what it prints")
+    .summary("run a command or a script and stream its output")
     .description(
-      "Runs a command or a script on a warm Pod, shows what it prints while it runs, and ends with its exit code. " +
-        "Ctrl-C asks whether to cancel it; another Ctrl-C is a yes.",
+      "Runs a command or a script on a warm Pod, streams its output, and exits with its exit code. " +
+        "If you press Ctrl-C, krt asks whether to cancel the Run. Press Ctrl-C again to confirm.",
     )
-    .argument("[COMMAND...]", "command with its arguments, behind --; with --file the arguments of the script")
-    .option("-r, --runtime <name>", "Runtime that runs it", "bash")
-    .option("--file <file>", "script to run; - reads standard input")
-    .option("--env <name=value>", "variable of the program; may be given several times", pairs)
-    .option("--isolated", "on a fresh Pod of its own, which is thrown away after it")
-    .option("--timeout <duration>", "longest time of one attempt, e.g. 90s", duration)
-    .option("--retries <number>", "how often it is tried again when it fails (default: 0)", wholeNumber(0))
-    .option("--name <name>", "name of the Run (default: the server makes one up)")
-    .option("-d, --detach", "print the name and leave it running")
+    .argument("[COMMAND...]", "command and its arguments, after --; with --file, the arguments for the script")
+    .option("-r, --runtime <name>", "Runtime to use", "bash")
+    .option("--file <file>", "script file to run, or - to read the script from standard input")
+    .option("--env <name=value>", "set an environment variable for the program (repeatable)", pairs)
+    .option("--isolated", "run in a fresh Pod, and delete the Pod afterwards")
+    .option("--timeout <duration>", "time limit for each attempt, e.g. 90s", duration)
+    .option("--retries <number>", "number of times to retry a failed Run (default: 0)", wholeNumber(0))
+    .option("--name <name>", "name of the Run (default: a generated name)")
+    .option("-d, --detach", "print the Run's name and exit without waiting")
     .passThroughOptions()
     .action(async (args: string[], flags: Flags) => {
       const script =
@@ -55,24 +55,27 @@ export const addRun: AddCommand = (parent, env, end) => {
       );
     });
   withExamples(withClusterOptions(command), env, "run", [
-    ["A command", "run -- echo hello"],
+    ["Run a command", "run -- echo hello"],
     [
-      "A script on another Runtime, with a variable and a limit",
+      "Run a script on another Runtime, with an environment variable and a timeout",
       "run -r python --file train.py --env EPOCHS=3 --timeout 10m",
     ],
-    ["From standard input, in the background", "run --file - -d < job.sh"],
+    ["Run a script from standard input in the background", "run --file - -d < job.sh"],
   ]);
 };
 
 const noInput =
-  "krt: a Run has no standard input, so what comes through it is not read. Give it with --env, or write it into the script.\n";
+  "krt: standard input is ignored, because a Run cannot read it. Pass the data with --env, or include it in the script.\n";
 
 /** The Run that the flags describe. @throws CliError when there is no program */
 export function runOf(args: readonly string[], script: string | undefined, flags: Flags): Unnamed<Run> {
   if (script === undefined && args.length === 0) {
-    throw new CliError("there is nothing to run", { advice: "Write a command behind --, or a script with --file." });
+    throw new CliError("no command or script specified", {
+      advice: "Specify a command after --, or a script with --file.",
+    });
   }
-  if (script?.trim() === "") throw new CliError(`${flags.file} is empty`, { advice: "Write a script into it." });
+  if (script?.trim() === "")
+    throw new CliError(`${flags.file} is empty`, { advice: "Provide a script with at least one command." });
   const { env, timeout, retries = 0, runtime, name } = flags;
   const metadata = name === undefined ? { generateName: "run-" } : { name };
   return {

@@ -15,14 +15,14 @@ interface Flags extends ClusterFlags {
 
 /** `krt runtime` */
 export const addRuntime: AddCommand = (parent, env, end) => {
-  const runtime = parent.command("runtime").description("show Runtimes, the pools of warm Pods");
+  const runtime = parent.command("runtime").description("show Runtimes (pools of warm Pods)");
   runtime.showHelpAfterError(`     See ${env.invokedAs} runtime --help.`);
   const list = runtime
     .command("list")
     .alias("ls")
     .description("Lists Runtimes.")
-    .option("-A, --all-namespaces", "of all namespaces")
-    .option("-l, --selector <labels>", "only with these labels")
+    .option("-A, --all-namespaces", "list Runtimes in all namespaces")
+    .option("-l, --selector <labels>", "only show Runtimes that match this label selector")
     .option("-o, --output <format>", formatHelp)
     .action(async (flags: Flags) => {
       const { selector: labelSelector, allNamespaces = false } = flags;
@@ -30,16 +30,18 @@ export const addRuntime: AddCommand = (parent, env, end) => {
       await inCluster(flags, env, (session) => showList(runtimes, options, session));
       end(exitCodes.succeeded);
     });
-  withExamples(withClusterOptions(list), env, "runtime list", [["Of all namespaces", "runtime list -A"]]);
+  withExamples(withClusterOptions(list), env, "runtime list", [["List Runtimes in all namespaces", "runtime list -A"]]);
 
   const get = runtime
     .command("get")
-    .description("Shows Runtimes by name, as a table or as data.")
+    .description("Shows Runtimes by name, as a table or in another output format.")
     .argument("<NAME...>", "names of Runtimes")
     .option("-o, --output <format>", formatHelp)
     .action(async (names: string[], flags: Flags) => {
       const format = parseFormat(flags.output);
       end(await inCluster(flags, env, (session) => getNamed(runtimes, names, format, session)));
     });
-  withExamples(withClusterOptions(get), env, "runtime get", [["What it says of itself", "runtime get bash -o yaml"]]);
+  withExamples(withClusterOptions(get), env, "runtime get", [
+    ["Show a Runtime's spec and status", "runtime get bash -o yaml"],
+  ]);
 };

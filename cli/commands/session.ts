@@ -47,18 +47,18 @@ interface CloseFlags extends ClusterFlags {
 export const addSession: AddCommand = (parent, env, end) => {
   const group = parent
     .command("session")
-    .description("sandboxes that stay: commands and files in a warm Pod, one after the other");
+    .description("run commands and work with files in a long-lived sandbox on a warm Pod");
   group.showHelpAfterError(`     See ${env.invokedAs} session --help.`);
   const subcommand = (name: string, description: string) => group.command(name).description(description);
 
-  const start = subcommand("start", "Opens a session, and prints its name once it takes commands.")
-    .option("-r, --runtime <name>", "Runtime whose Pods it uses", "bash")
-    .option("--name <name>", "name of the session (default: the server makes one up)")
-    .option("--env <name=value>", "variable of all its commands; may be given several times", pairs)
-    .option("--isolated", "on a fresh Pod of its own, which is thrown away after it")
-    .option("--parallel <number>", "commands that run at a time (default: 1)", wholeNumber(1, 32))
-    .option("--idle-timeout <duration>", "end it when nothing was asked of it for so long", duration)
-    .option("--timeout <duration>", "end it after so long in any case", duration)
+  const start = subcommand("start", "Opens a session, and prints its name when it is ready for commands.")
+    .option("-r, --runtime <name>", "Runtime to use", "bash")
+    .option("--name <name>", "name of the session (default: a generated name)")
+    .option("--env <name=value>", "set an environment variable for all commands in the session (repeatable)", pairs)
+    .option("--isolated", "use a fresh Pod, and delete it when the session ends")
+    .option("--parallel <number>", "maximum number of concurrent commands (default: 1)", wholeNumber(1, 32))
+    .option("--idle-timeout <duration>", "close the session after it has been idle for this long", duration)
+    .option("--timeout <duration>", "close the session after this long, even if it is in use", duration)
     .action(async (flags: StartFlags) => {
       await inCluster(flags, env, async (talk) => {
         const session = await openSession(optionsOf(flags, env), talk);
@@ -68,19 +68,23 @@ export const addSession: AddCommand = (parent, env, end) => {
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(withOpenTimeout(start)), env, "session start", [
-    ["On the Runtime bash", "session start"],
-    ["One that goes when nobody needs it any more", "session start -r python --name lab --idle-timeout 30m"],
+    ["Open a session on the default Runtime, bash", "session start"],
+    ["Open a named session that closes after 30 idle minutes", "session start -r python --name lab --idle-timeout 30m"],
   ]);
 
-  const exec = subcommand("exec", "Runs a command in a session, shows what it prints, and ends with its exit code.")
+  const exec = subcommand("exec", "Runs a command in a session, streams its output, and exits with its exit code.")
     .argument("<NAME>", "name of the session")
     .argument("<COMMAND...>", "command and its arguments, after --; a single argument is run by the shell")
-    .option("-i, --stdin", "pass standard input on")
-    .option("--directory <path>", "where it runs (default: the directory of the session)")
-    .option("--env <name=value>", "variable of this command; may be given several times", pairs)
+    .option("-i, --stdin", "pass standard input to the command")
+    .option("--directory <path>", "working directory (default: the session's directory)")
+    .option("--env <name=value>", "set an environment variable for this command (repeatable)", pairs)
     .option("--shell <program>", "shell that runs a command string (default: bash if the image has it, otherwise sh)")
-    .option("--background", "start the command beside the others, print its id, and do not wait for it")
-    .option("--timeout <duration>", "timeout, including the time in the queue (default: the session's)", duration)
+    .option("--background", "start the command in the background, print its ID, and exit without waiting")
+    .option(
+      "--timeout <duration>",
+      "time limit, including time spent in the queue (default: the session's command timeout)",
+      duration,
+    )
     .passThroughOptions()
     .action(async (name: string, given: string[], _: unknown, self: Command) => {
       const command = commandIn(given, self);
@@ -101,18 +105,18 @@ export const addSession: AddCommand = (parent, env, end) => {
       end(await inSession(name, flags, run));
     });
   withExamples(withClusterOptions(exec), env, "session exec", [
-    ["A command", "session exec lab -- pip install pandas"],
-    ["A command string", "session exec lab 'ls | wc -l'"],
-    ["A server that keeps running", "session exec lab --background -- python3 -m http.server"],
-    ["With standard input", "session exec -i lab -- tar xz < files.tar.gz"],
+    ["Run a command", "session exec lab -- pip install pandas"],
+    ["Run a shell pipeline", "session exec lab 'ls | wc -l'"],
+    ["Start a server in the background", "session exec lab --background -- python3 -m http.server"],
+    ["Pass standard input to a command", "session exec -i lab -- tar xz < files.tar.gz"],
   ]);
 
   const shell = subcommand(
     "shell",
-    "Opens a terminal in a session; without a name in a new one, which ends with the shell.",
+    "Opens an interactive shell in a session. If you omit the name, opens a new session that closes when the shell exits.",
   )
     .argument("[NAME]", "name of the session")
-    .option("-r, --runtime <name>", "Runtime of a new session", "bash")
+    .option("-r, --runtime <name>", "Runtime to use for a new session", "bash")
     .option("--command <text>", "shell to run", "if command -v bash > /dev/null; then exec bash; else exec sh; fi")
     .action(async (name: string | undefined, flags: StartFlags & { readonly command: string }) => {
       requireTerminal(env);
@@ -130,13 +134,13 @@ export const addSession: AddCommand = (parent, env, end) => {
       end(await inCluster(flags, env, inNew));
     });
   withExamples(withClusterOptions(withOpenTimeout(shell)), env, "session shell", [
-    ["A prompt on a warm Pod", "session shell --runtime bash"],
-    ["In a session that is there", "session shell lab"],
+    ["Open a shell in a new session", "session shell --runtime bash"],
+    ["Open a shell in an existing session", "session shell lab"],
   ]);
 
-  const cp = subcommand("cp", "Copies files and directories to a session, or from one.")
-    .argument("<FROM>", "file or directory here, or NAME:PATH in a session")
-    .argument("<TO>", "the other side")
+  const cp = subcommand("cp", "Copies files and directories to or from a session.")
+    .argument("<FROM>", "source: a local path, or NAME:PATH in a session")
+    .argument("<TO>", "destination: a local path, or NAME:PATH in a session")
     .action(async (from: string, to: string, flags: ClusterFlags) => {
       const ends = parseCopy(from, to);
       await inSession(ends.name, flags, async (session) => {
@@ -149,16 +153,16 @@ export const addSession: AddCommand = (parent, env, end) => {
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(cp), env, "session cp", [
-    ["A directory to the session lab", "session cp ./data lab:data"],
-    ["A file from it", "session cp lab:out/result.csv ."],
+    ["Copy a directory to the session lab", "session cp ./data lab:data"],
+    ["Copy a file from the session", "session cp lab:out/result.csv ."],
   ]);
 
   const attach = subcommand(
     "attach",
-    "Goes on with a command that runs in a session: a shell whose connection was lost, for example.",
+    "Attaches to a command that is running in a session, for example to reconnect to a shell after losing the connection.",
   )
     .argument("<NAME>", "name of the session")
-    .argument("[ID]", "id of the command, as `list NAME` shows it (default: the only one that runs)")
+    .argument("[ID]", "ID of the command, as shown by `session list NAME` (default: the only running command)")
     .action(async (name: string, id: string | undefined, flags: ClusterFlags) => {
       const run = async (session: Session) => {
         const running = (await session.operations()).filter(({ state }) => state !== "Done");
@@ -167,10 +171,12 @@ export const addSession: AddCommand = (parent, env, end) => {
         if (only === undefined || found.length > 1) {
           const ids = running.map((one) => `${one.id}: ${one.text}`);
           throw new CliError(
-            id === undefined ? `${running.length} commands run in ${name}` : `no command ${id} runs in ${name}`,
+            id === undefined
+              ? `${running.length} commands are running in session ${name}`
+              : `command ${id} is not running in session ${name}`,
             {
               details: ids,
-              ...(ids.length > 0 && { advice: "Name one of them." }),
+              ...(ids.length > 0 && { advice: "Specify one of these IDs." }),
             },
           );
         }
@@ -183,10 +189,10 @@ export const addSession: AddCommand = (parent, env, end) => {
       end(await inSession(name, flags, run));
     });
   withExamples(withClusterOptions(attach), env, "session attach", [
-    ["The only command that runs", "session attach lab"],
+    ["Attach to the only running command", "session attach lab"],
   ]);
 
-  const list = subcommand("list", "Lists open sessions; with a name, what runs in that one.")
+  const list = subcommand("list", "Lists open sessions. If you give a name, lists the commands in that session.")
     .alias("ls")
     .argument("[NAME]", "name of a session")
     .action(async (name: string | undefined, flags: ClusterFlags) => {
@@ -195,11 +201,13 @@ export const addSession: AddCommand = (parent, env, end) => {
       env.out.write(lines.map((line) => `${line}\n`).join(""));
       end(exitCodes.succeeded);
     });
-  withExamples(withClusterOptions(list), env, "session list", [["What runs in the session lab", "session list lab"]]);
+  withExamples(withClusterOptions(list), env, "session list", [
+    ["List the commands in the session lab", "session list lab"],
+  ]);
 
-  const close = subcommand("close", "Ends sessions: what runs is finished, artifacts are stored.")
+  const close = subcommand("close", "Closes sessions. Running commands finish first, and then artifacts are stored.")
     .argument("<NAME...>", "names of sessions")
-    .option("--now", "cancel what runs")
+    .option("--now", "cancel running commands instead of letting them finish")
     .action(async (names: string[], flags: CloseFlags) => {
       const mode = flags.now ? "Immediate" : "Drain";
       await inCluster(flags, env, async ({ client, namespace }) => {
@@ -207,7 +215,7 @@ export const addSession: AddCommand = (parent, env, end) => {
           const ref = { name: bareName(runs, name), namespace };
           const { spec, status } = await client.of(runs).get(ref);
           if (spec.mode?.session === undefined) {
-            const advice = `\`${env.invokedAs} cancel ${ref.name}\` ends it.`;
+            const advice = `To stop it, run \`${env.invokedAs} cancel ${ref.name}\`.`;
             throw new CliError(`Run "${ref.name}" is not a session`, { advice, exitCode: exitCodes.refused });
           }
           if (!isTerminal(status?.phase)) await client.of(runs).patch(ref, { spec: { termination: { mode } } });
@@ -215,7 +223,9 @@ export const addSession: AddCommand = (parent, env, end) => {
       });
       end(exitCodes.succeeded);
     });
-  withExamples(withClusterOptions(close), env, "session close", [["At once", "session close --now lab"]]);
+  withExamples(withClusterOptions(close), env, "session close", [
+    ["Close a session immediately", "session close --now lab"],
+  ]);
 
   async function inSession<T>(text: string, flags: ClusterFlags, work: (session: Session) => Promise<T>): Promise<T> {
     return inCluster(flags, env, async (talk) => {

@@ -35,7 +35,7 @@ export async function showList<T extends KubeObject>(
     const { labelSelector, fieldSelector, keep } = options;
     const narrowed = labelSelector !== undefined || fieldSelector !== undefined || keep !== undefined;
     const where = allNamespaces ? "in the cluster" : `in namespace ${session.namespace}`;
-    session.env.err.write(`There is no ${resource.kind} ${narrowed ? "like that " : ""}${where}.\n`);
+    session.env.err.write(`No ${narrowed ? "matching " : ""}${resource.kind}s found ${where}.\n`);
     return;
   }
   const { format } = options;

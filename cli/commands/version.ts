@@ -12,17 +12,19 @@ export const addVersion: AddCommand = (parent, env, end) => {
   const command = parent
     .command("version")
     .summary("show the versions of krt and of the cluster")
-    .description("Shows the version of this program, and of the Kubernetes that it talks to.")
-    .option("--client", "only of this program")
+    .description("Shows the version of krt and the Kubernetes version of the cluster.")
+    .option("--client", "only show the version of krt")
     .action(async (flags: Flags) => {
       env.out.write(`krt ${env.version}\n`);
       if (!flags.client) {
         await inCluster(flags, env, async ({ client, server }) => {
           const answer = await client.transport.request<{ gitVersion?: string }>({ method: "GET", path: "/version" });
-          env.out.write(`Kubernetes ${answer.gitVersion ?? "of an unknown version"} at ${server}\n`);
+          env.out.write(`Kubernetes ${answer.gitVersion ?? "(unknown version)"} at ${server}\n`);
         });
       }
       end(exitCodes.succeeded);
     });
-  withExamples(withClusterOptions(command), env, "version", [["Without a cluster", "version --client"]]);
+  withExamples(withClusterOptions(command), env, "version", [
+    ["Show the version without connecting to a cluster", "version --client"],
+  ]);
 };

@@ -18,15 +18,15 @@ interface Flags extends ClusterFlags {
 export const addWait: AddCommand = (parent, env, end) => {
   const command = parent
     .command("wait")
-    .summary("wait until Runs have ended")
-    .description("Waits until all of these Runs have ended, and fails when one did not succeed, or was deleted.")
+    .summary("wait for Runs to finish")
+    .description("Waits for all of the given Runs to finish. Fails if any Run does not succeed or is deleted.")
     .argument("<NAME...>", "names of Runs")
-    .option("--timeout <duration>", "longest time for all of them, e.g. 90s (default: no limit)", duration)
+    .option("--timeout <duration>", "total time to wait for all Runs, e.g. 90s (default: no limit)", duration)
     .action(async (names: string[], flags: Flags) => {
       end(await inCluster(flags, env, (session) => waitForRuns(names, flags.timeout, session)));
     });
   withExamples(withClusterOptions(command), env, "wait", [
-    ["Not longer than five minutes", "wait build test --timeout 5m"],
+    ["Wait up to five minutes for two Runs", "wait build test --timeout 5m"],
   ]);
 };
 
@@ -43,12 +43,12 @@ async function waitForRuns(
     return await forEachName(runs, names, session, async (name) => {
       const run = await waitForRun(name, { signal }, session).catch((error: unknown) => {
         if (!(error instanceof DeletedError)) throw error;
-        throw new CliError(error.message, { exitCode: exitCodes.failed, advice: "What is deleted never ends." });
+        throw new CliError(error.message, { exitCode: exitCodes.failed, advice: "A deleted Run has no result." });
       });
       if (run === undefined && env.interrupted.aborted) return exitCodes.interrupted;
       if (run === undefined) {
-        throw new CliError(`Run ${name} had not ended after ${formatDuration(timeoutMs ?? 0)}`, {
-          advice: `\`${env.invokedAs} describe ${name}\` tells what it waits for.`,
+        throw new CliError(`Run ${name} did not finish within ${formatDuration(timeoutMs ?? 0)}`, {
+          advice: `To see what it is waiting for, run \`${env.invokedAs} describe ${name}\`.`,
           exitCode: exitCodes.timeout,
         });
       }

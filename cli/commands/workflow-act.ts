@@ -46,58 +46,58 @@ const verbs: readonly Verb[] = [
   {
     action: "Suspend",
     summary: "suspend WorkflowRuns",
-    description: "Suspends WorkflowRuns: what runs goes on, nothing new is started.",
+    description: "Suspends WorkflowRuns. Running steps continue, but no new steps start.",
     options: [],
     concerns: goesOn,
-    examples: [["Two runs", "workflow suspend ci-x7k2p ci-9ddk4"]],
+    examples: [["Suspend two runs", "workflow suspend ci-x7k2p ci-9ddk4"]],
   },
   {
     action: "Resume",
-    summary: "resume WorkflowRuns, or gates of them",
+    summary: "resume WorkflowRuns or approve their gates",
     description:
-      "Resumes WorkflowRuns: a suspended one goes on, and gates that wait open. With --node-field-selector only those gates open.",
+      "Resumes suspended WorkflowRuns and approves their waiting gates. With --node-field-selector, only approves the selected gates.",
     options: ["nodes", "outputs"],
     concerns: goesOn,
     examples: [
-      ["A suspended run, and all its gates", "workflow resume ci-x7k2p"],
+      ["Resume a run and approve all of its waiting gates", "workflow resume ci-x7k2p"],
       [
-        "One gate, with its output",
+        "Approve one gate and set its output",
         "workflow resume ci-x7k2p --node-field-selector name=deploy/approve --set-output ok=yes",
       ],
     ],
   },
   {
     action: "Stop",
-    summary: "stop WorkflowRuns, or gates of them",
+    summary: "stop WorkflowRuns or reject their gates",
     description:
-      "Stops WorkflowRuns: what runs is ended, and jobs that clean up still run. With --node-field-selector those gates fail instead.",
+      "Stops WorkflowRuns. Running steps are cancelled, but cleanup jobs still run. With --node-field-selector, fails the selected gates instead.",
     options: ["nodes", "message"],
     concerns: goesOn,
     examples: [
-      ["One run", "workflow stop ci-x7k2p --message 'wrong branch'"],
-      ["All runs of a label", "workflow stop -l branch=old"],
+      ["Stop one run and give a reason", "workflow stop ci-x7k2p --message 'wrong branch'"],
+      ["Stop all runs that have a label", "workflow stop -l branch=old"],
     ],
   },
   {
     action: "Terminate",
     summary: "terminate WorkflowRuns",
-    description: "Terminates WorkflowRuns: everything is ended, jobs that clean up do not run.",
+    description: "Terminates WorkflowRuns. All running steps are cancelled, and cleanup jobs do not run.",
     options: [],
     concerns: goesOn,
-    examples: [["One run", "workflow terminate ci-x7k2p"]],
+    examples: [["Terminate one run", "workflow terminate ci-x7k2p"]],
   },
   {
     action: "Retry",
-    summary: "retry WorkflowRuns that have ended",
+    summary: "retry finished WorkflowRuns",
     description:
-      "Retries WorkflowRuns: jobs that failed, were ended or never ran get another attempt, and so does what waits for them. With --set so does what uses these inputs. --node-field-selector means only some of these jobs.",
+      "Retries WorkflowRuns. Jobs that failed, were stopped or never ran get another attempt, along with the jobs that depend on them. With --set, jobs that use the changed inputs also run again. Use --node-field-selector to retry only some of these jobs.",
     options: ["nodes", "retry"],
     concerns: ({ status }) => status?.phase === "Failed",
     examples: [
-      ["What has failed", "workflow retry ci-x7k2p"],
-      ["With another value of an input", "workflow retry ci-x7k2p --set region=south"],
+      ["Retry the failed jobs", "workflow retry ci-x7k2p"],
+      ["Retry with a different input value", "workflow retry ci-x7k2p --set region=south"],
       [
-        "A job that succeeded, and all behind it",
+        "Rerun a successful job and all jobs that depend on it",
         "workflow retry ci-x7k2p --restart-successful --node-field-selector job=build",
       ],
     ],
@@ -106,11 +106,11 @@ const verbs: readonly Verb[] = [
 
 const codeHelp = `
 Exit codes:
-    0  done
-    1  refused, by admission or by the WorkflowRun as it is
-    2  the command line is wrong
-    3  accepted, and not answered within --timeout
-    5  there is no such WorkflowRun, or no permission`;
+    0  the action was applied
+    1  the action was rejected by admission, or is not possible in the WorkflowRun's current state
+    2  the command line is invalid
+    3  the action was accepted, but was not processed within --timeout
+    5  the WorkflowRun was not found, or permission was denied`;
 
 /** `krt workflow suspend|resume|stop|terminate|retry NAME...` */
 export const addWorkflowActions: AddCommand = (parent, env, end) => {
@@ -121,27 +121,27 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       .summary(verb.summary)
       .description(verb.description)
       .argument("[NAME...]", "names of WorkflowRuns")
-      .option("-l, --selector <labels>", "those with these labels")
-      .option("--all", "all of the namespace")
-      .option("--timeout <duration>", "how long to wait for the answer (default: 30s)", duration)
-      .option("--no-wait", "do not wait for the answer: only the right to create WorkflowActions is needed")
-      .option("-o, --output <format>", `the WorkflowRuns afterwards: ${formatHelp}`);
+      .option("-l, --selector <labels>", "select the WorkflowRuns that match this label selector")
+      .option("--all", "select all WorkflowRuns in the namespace")
+      .option("--timeout <duration>", "how long to wait for the result (default: 30s)", duration)
+      .option("--no-wait", "do not wait for the result; requires only permission to create WorkflowActions")
+      .option("-o, --output <format>", `print the updated WorkflowRuns; ${formatHelp}`);
     if (verb.options.includes("nodes")) {
       command.option(
         "--node-field-selector <selector>",
         verb.options.includes("retry")
-          ? "only these jobs, e.g. job=deploy"
-          : "only these gates, e.g. name=deploy/approve",
+          ? "only retry these jobs, e.g. job=deploy"
+          : "only act on these gates, e.g. name=deploy/approve",
       );
     }
     if (verb.options.includes("outputs")) {
-      command.option("--set-output <name=value>", "output of the gates; may be given several times", pairs);
+      command.option("--set-output <name=value>", "set an output of the selected gates (repeatable)", pairs);
     }
     if (verb.options.includes("retry")) {
-      command.option("--restart-successful", "also jobs that succeeded");
-      command.option("--set <name=value>", "another value for an input; may be given several times", pairs);
+      command.option("--restart-successful", "also rerun the selected jobs that succeeded");
+      command.option("--set <name=value>", "change the value of an input (repeatable)", pairs);
     }
-    if (verb.options.includes("message")) command.option("--message <text>", "why, for people");
+    if (verb.options.includes("message")) command.option("--message <text>", "reason for stopping");
     command.action(async (names: string[], flags: Flags) => {
       const format = flags.output === undefined ? undefined : parseFormat(flags.output);
       end(
@@ -164,9 +164,11 @@ async function chosen(
   const ways = [names.length > 0, labelSelector !== undefined, all === true].filter(Boolean).length;
   if (ways !== 1) {
     throw new CliError(
-      ways === 0 ? `nothing to ${action.toLowerCase()} is named` : "names, --selector and --all exclude each other",
+      ways === 0
+        ? `no WorkflowRuns specified to ${action.toLowerCase()}`
+        : "names, --selector and --all cannot be combined",
       {
-        advice: "Write names, or --selector, or --all.",
+        advice: "Specify either names, --selector or --all.",
       },
     );
   }
@@ -174,9 +176,9 @@ async function chosen(
   const { items } = await listAll(client.of(workflowRuns), { namespace, labelSelector });
   const found = items.filter(concerns).map(({ metadata }) => metadata.name);
   if (found.length === 0) {
-    throw new CliError(`there is no WorkflowRun in namespace ${namespace} to ${action.toLowerCase()}`, {
+    throw new CliError(`found no WorkflowRuns to ${action.toLowerCase()} in namespace ${namespace}`, {
       exitCode: exitCodes.usage,
-      advice: "Nothing was done.",
+      advice: "Nothing was changed.",
     });
   }
   return found;
@@ -223,7 +225,7 @@ function told({
   spec: WorkflowActionSpec;
   status?: { message?: string };
 }): string {
-  const what = status?.message ?? `${spec.action} of WorkflowRun ${spec.workflowRef.name} is asked for`;
+  const what = status?.message ?? `${spec.action} requested for WorkflowRun ${spec.workflowRef.name}`;
   return `${printable(what)} (WorkflowAction ${metadata.name})`;
 }
 
@@ -231,7 +233,9 @@ function parametersOf(action: WorkflowActionVerb, flags: Flags): Partial<Workflo
   const { nodeFieldSelector, setOutput, message } = flags;
   const nodes = nodeFieldSelector === undefined ? {} : { nodeFieldSelector };
   if (setOutput !== undefined && nodeFieldSelector === undefined) {
-    throw new CliError("--set-output needs --node-field-selector", { advice: "Say which gates get the output." });
+    throw new CliError("--set-output requires --node-field-selector", {
+      advice: "Select the gates whose output you want to set.",
+    });
   }
   if (action === "Resume" && nodeFieldSelector !== undefined) {
     return { resume: { ...nodes, ...(setOutput && { outputParameters: { ...setOutput } }) } };
@@ -241,7 +245,9 @@ function parametersOf(action: WorkflowActionVerb, flags: Flags): Partial<Workflo
   }
   const { restartSuccessful, set: inputs } = flags;
   if (restartSuccessful && nodeFieldSelector === undefined) {
-    throw new CliError("--restart-successful needs --node-field-selector", { advice: "Say which jobs run again." });
+    throw new CliError("--restart-successful requires --node-field-selector", {
+      advice: "Select the jobs to run again.",
+    });
   }
   if (action === "Retry" && (nodeFieldSelector !== undefined || restartSuccessful || inputs !== undefined)) {
     return { retry: { ...nodes, ...(restartSuccessful && { restartSuccessful }), ...(inputs && { inputs }) } };
@@ -277,7 +283,7 @@ async function refusal(
   const why = [reason, error.message].filter(Boolean).join(": ");
   const advice =
     code === "PermissionDenied"
-      ? "Use --no-wait, or ask for the rights get and watch on workflowactions."
+      ? "Use --no-wait, or ask for permission to get and watch workflowactions."
       : code === "NotFound"
         ? await nameAdvice(workflowRuns, name, session)
         : filledIn(adviceFor(reason), name, error);

@@ -11,17 +11,19 @@ interface Flags {
 export const addWorkflowImport: AddCommand = (parent, env, end) => {
   const command = parent
     .command("import")
-    .summary("write workflows of GitHub Actions as Workflows")
+    .summary("convert GitHub Actions workflows to Workflows")
     .description(
-      "Writes what workflows of GitHub Actions become on a cluster, to keep and change it. What goes another way than on " +
-        "GitHub stands in comments. To run such a file nothing has to be imported.",
+      "Converts GitHub Actions workflows to Workflow manifests that you can save and edit. Comments in the output describe any behavior that differs from " +
+        "GitHub. You do not need to import a GitHub workflow to run it.",
     )
     .argument("<FILE...>", "files, directories or - for standard input")
     .option("-n, --namespace <name>", "namespace of the Workflows")
     .action(async (paths: string[], flags: Flags) => {
       end(await run(paths, flags, env));
     });
-  withExamples(command, env, "workflow import", [["One file", "workflow import .github/workflows/ci.yml > ci.yaml"]]);
+  withExamples(command, env, "workflow import", [
+    ["Convert one file", "workflow import .github/workflows/ci.yml > ci.yaml"],
+  ]);
 };
 
 async function run(paths: readonly string[], { namespace }: Flags, env: Environment): Promise<ExitCode> {

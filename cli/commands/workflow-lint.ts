@@ -15,23 +15,23 @@ export const addWorkflowLint: AddCommand = (parent, env, end) => {
     .command("lint")
     .summary("check Workflows without a cluster")
     .description(
-      "Checks files as a cluster would: fields, graphs, expressions, inputs, and what Workflows use as far as the files have it.",
+      "Validates files as a cluster would. Checks fields, job dependencies, expressions and inputs, and also checks references to other objects that are defined in the files.",
     )
     .argument("<FILE...>", "files, directories or - for standard input")
-    .option("-n, --namespace <name>", "namespace of objects that name none")
-    .option("-o, --output <format>", "json (default: lines for people and editors)")
+    .option("-n, --namespace <name>", "namespace for objects that do not specify one")
+    .option("-o, --output <format>", "output format: json (default: text with file, line and column)")
     .action(async (paths: string[], flags: Flags) => {
       end(await run(paths, flags, env));
     });
   withExamples(command, env, "workflow lint", [
-    ["One file", "workflow lint ci.yaml"],
-    ["A directory, for a program", "workflow lint deploy/ -o json"],
+    ["Check one file", "workflow lint ci.yaml"],
+    ["Check a directory and print the results as JSON", "workflow lint deploy/ -o json"],
   ]);
 };
 
 async function run(paths: readonly string[], { namespace, output }: Flags, env: Environment): Promise<ExitCode> {
   if (output !== undefined && output !== "json") {
-    throw new CliError(`there is no output format ${output} of lint`, { advice: "Write -o json, or leave it out." });
+    throw new CliError(`unsupported output format "${output}" for lint`, { advice: "Use -o json, or omit -o." });
   }
   const [{ lintFiles }, { findingLines }] = await Promise.all([
     import("../lint/files.ts"),
@@ -44,7 +44,7 @@ async function run(paths: readonly string[], { namespace, output }: Flags, env: 
   else {
     for (const finding of findings) env.out.write(`${findingLines(finding, line).join("\n")}\n`);
     const counts = [count(errors, "error"), count(warnings, "warning")].filter((text) => text !== "");
-    const sum = counts.join(", ") || "nothing to complain about";
+    const sum = counts.join(", ") || "no problems found";
     env.err.write(`${count(objects, "object") || "no objects"}: ${sum}\n`);
   }
   return errors > 0 ? exitCodes.usage : exitCodes.succeeded;

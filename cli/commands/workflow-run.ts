@@ -26,36 +26,41 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
     .command("run")
     .summary("run a Workflow")
     .description(
-      "Runs a Workflow of the cluster, or what files hold: their WorkflowRuns and Runs or, without any, each Workflow that no other one uses.",
+      "Runs a Workflow that is stored in the cluster, or runs the contents of files. If the files contain WorkflowRuns, those are created. Otherwise, krt runs each Workflow that is not called by another Workflow.",
     )
     .argument("[NAME]", "name of a Workflow")
-    .option("-f, --filename <path>", "file, directory or - for standard input; may be given several times", collected)
-    .option("--set <name=value>", "input of the Workflow; may be given several times", pairs)
-    .option("--workflow <name>", "with files: run only this Workflow; may be given several times", collected)
-    .option("--name <name>", "name of the WorkflowRun (default: the server makes one up)")
-    .option("--follow", "show how it goes on, with the output of its steps, and end with its result")
+    .option("-f, --filename <path>", "file or directory to run, or - for standard input (repeatable)", collected)
+    .option("--set <name=value>", "set an input of the Workflow (repeatable)", pairs)
+    .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collected)
+    .option("--name <name>", "name of the WorkflowRun (default: a generated name)")
+    .option("--follow", "show progress and step output, and exit with the result of the run")
     .action(async (name: string | undefined, flags: Flags) => {
       end(await inCluster(flags, env, (session) => run(name, flags, session)));
     });
   withExamples(withClusterOptions(command), env, "workflow run", [
-    ["A Workflow of the cluster, with an input, until its end", "workflow run release --set version=1.2 --follow"],
-    ["What a file holds", "workflow run -f ci.yaml --follow"],
+    [
+      "Run a stored Workflow with an input, and follow it until it finishes",
+      "workflow run release --set version=1.2 --follow",
+    ],
+    ["Run the workflow in a file", "workflow run -f ci.yaml --follow"],
   ]);
 };
 
 async function run(name: string | undefined, flags: Flags, session: Session): Promise<ExitCode> {
   const { filename: paths } = flags;
   if ((name === undefined) === (paths === undefined)) {
-    const message = name === undefined ? "no Workflow is named" : "a name and --filename exclude each other";
-    throw new CliError(message, { advice: "Write the name of a Workflow, or files with --filename." });
+    const message = name === undefined ? "no Workflow specified" : "a Workflow name cannot be combined with --filename";
+    throw new CliError(message, { advice: "Specify either the name of a Workflow or files with --filename." });
   }
   if (name !== undefined && flags.workflow !== undefined) {
-    throw new CliError("--workflow is for files", { advice: "Leave it out: the Workflow is named already." });
+    throw new CliError("--workflow applies only with --filename", {
+      advice: "Remove --workflow, because you already specified a Workflow by name.",
+    });
   }
   if (name !== undefined) return follow([await start(name, flags, session)], flags, session);
   if (flags.name !== undefined) {
-    throw new CliError("--name is for a Workflow that is named", {
-      advice: "Write it into a WorkflowRun in the file.",
+    throw new CliError("--name cannot be combined with --filename", {
+      advice: "To choose the name, add a WorkflowRun with that name to the file.",
     });
   }
   return follow(await startFiles(paths ?? [], flags, session), flags, session);
@@ -108,8 +113,8 @@ async function startFiles(paths: readonly string[], flags: Flags, session: Sessi
       runs.map(({ file, at }) => ({
         file,
         ...at("kind"),
-        message: "a Run belongs to no workflow",
-        advice: `Run it with ${env.invokedAs} run, or kubectl create.`,
+        message: "this command runs only workflows, not Runs",
+        advice: `Use \`${env.invokedAs} run\` or \`kubectl create\` instead.`,
       })),
     );
   }

@@ -34,7 +34,7 @@ interface WatchFlags extends ClusterFlags {
 
 /** `krt workflow` */
 export const addWorkflow: AddCommand = (parent, env, end) => {
-  const workflow = parent.command("workflow").alias("wf").description("run Workflows, and watch them");
+  const workflow = parent.command("workflow").alias("wf").description("run, watch and manage workflows");
   workflow.showHelpAfterError(`     See ${env.invokedAs} workflow --help.`);
   for (const add of [
     addWorkflowRun,
@@ -51,28 +51,28 @@ export const addWorkflow: AddCommand = (parent, env, end) => {
 
 /** What people look for among the commands of workflows, and where it is. */
 const elsewhere: Readonly<Record<string, string>> = {
-  logs: "Write krt logs workflowrun/NAME.",
-  describe: "Write krt workflow get NAME, or kubectl describe workflowrun NAME.",
-  wait: "krt workflow watch NAME ends with the result of the run.",
-  cancel: "Write krt workflow stop NAME; terminate if nothing shall clean up.",
-  delete: "Write kubectl delete workflowrun NAME.",
-  rerun: "Write krt workflow retry NAME.",
-  view: "Write krt workflow get NAME.",
-  status: "Write krt workflow get NAME, or krt workflow list for all.",
-  validate: "Write krt workflow lint FILE.",
+  logs: "Use `krt logs workflowrun/NAME`.",
+  describe: "Use `krt workflow get NAME` or `kubectl describe workflowrun NAME`.",
+  wait: "Use `krt workflow watch NAME`, which exits with the result of the run.",
+  cancel: "Use `krt workflow stop NAME`, or `krt workflow terminate NAME` to skip cleanup jobs.",
+  delete: "Use `kubectl delete workflowrun NAME`.",
+  rerun: "Use `krt workflow retry NAME`.",
+  view: "Use `krt workflow get NAME`.",
+  status: "Use `krt workflow get NAME` for one run, or `krt workflow list` for all runs.",
+  validate: "Use `krt workflow lint FILE`.",
 };
 
 const addWorkflowList: AddCommand = (parent, env, end) => {
   const command = parent
     .command("list")
     .alias("ls")
-    .summary("list WorkflowRuns, or Workflows")
-    .description("Lists WorkflowRuns; with --templates the Workflows that can be run.")
-    .option("--templates", "the Workflows")
-    .option("-A, --all-namespaces", "of all namespaces")
-    .option("--phase <phases>", "only of these phases, e.g. Running,Failed")
-    .option("-w, --workflow <name>", "only runs of this Workflow")
-    .option("-l, --selector <labels>", "only with these labels")
+    .summary("list WorkflowRuns or Workflows")
+    .description("Lists WorkflowRuns. With --templates, lists the Workflows that you can run.")
+    .option("--templates", "list Workflows instead of WorkflowRuns")
+    .option("-A, --all-namespaces", "list objects in all namespaces")
+    .option("--phase <phases>", "only show runs in these phases, e.g. Running,Failed")
+    .option("-w, --workflow <name>", "only show runs of this Workflow")
+    .option("-l, --selector <labels>", "only show objects that match this label selector")
     .option("-o, --output <format>", formatHelp)
     .action(async (flags: ListFlags) => {
       const options = {
@@ -89,8 +89,8 @@ const addWorkflowList: AddCommand = (parent, env, end) => {
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(command), env, "workflow list", [
-    ["What runs now", "workflow list --phase Running"],
-    ["What can be run", "workflow list --templates"],
+    ["List running workflows", "workflow list --phase Running"],
+    ["List the Workflows that you can run", "workflow list --templates"],
   ]);
 };
 
@@ -107,7 +107,7 @@ const addWorkflowGet: AddCommand = (parent, env, end) => {
   const command = parent
     .command("get")
     .summary("show WorkflowRuns as trees")
-    .description("Shows WorkflowRuns: jobs, steps, outputs and artifacts as a tree, or as data.")
+    .description("Shows the jobs, steps, outputs and artifacts of WorkflowRuns, as a tree or in another output format.")
     .argument("<NAME...>", "names of WorkflowRuns")
     .option("-o, --output <format>", formatHelp.replace("a table", "a tree"))
     .action(async (names: string[], flags: ListFlags) => {
@@ -127,16 +127,18 @@ const addWorkflowGet: AddCommand = (parent, env, end) => {
         }),
       );
     });
-  withExamples(withClusterOptions(command), env, "workflow get", [["How it stands", "workflow get ci-x7k2p"]]);
+  withExamples(withClusterOptions(command), env, "workflow get", [
+    ["Show the status of a run", "workflow get ci-x7k2p"],
+  ]);
 };
 
 const addWorkflowWatch: AddCommand = (parent, env, end) => {
   const command = parent
     .command("watch")
-    .summary("watch a WorkflowRun until its end")
-    .description("Shows a WorkflowRun as a tree that changes in place, and ends with its result.")
+    .summary("watch a WorkflowRun until it finishes")
+    .description("Shows a WorkflowRun as a tree that updates live, and exits with the result of the run.")
     .argument("<NAME>", "name of a WorkflowRun")
-    .option("--output", "show the output of its steps, too")
+    .option("--output", "also show the output of the steps")
     .action(async (name: string, flags: WatchFlags) => {
       end(
         await inCluster(flags, env, (session) =>
@@ -144,5 +146,7 @@ const addWorkflowWatch: AddCommand = (parent, env, end) => {
         ),
       );
     });
-  withExamples(withClusterOptions(command), env, "workflow watch", [["Until its end", "workflow watch ci-x7k2p"]]);
+  withExamples(withClusterOptions(command), env, "workflow watch", [
+    ["Watch a run until it finishes", "workflow watch ci-x7k2p"],
+  ]);
 };

@@ -17,7 +17,8 @@ export const deployments = (patient: Patient): Promise<(Deployment & { metadata:
 
 export const versions: Check = async (patient) => {
   const { gitVersion, minor } = await read<{ gitVersion: string; minor: string }>(patient, "/version");
-  if (Number.parseInt(minor, 10) < 32) return [broken(`Kubernetes is ${gitVersion}`, "Upgrade it to 1.32 or newer.")];
+  if (Number.parseInt(minor, 10) < 32)
+    return [broken(`Kubernetes ${gitVersion} is too old`, "Upgrade the cluster to Kubernetes 1.32 or newer.")];
   const installed = new Set(
     (await deployments(patient)).map(({ metadata }) => metadata.labels?.["app.kubernetes.io/version"]),
   );
@@ -25,7 +26,7 @@ export const versions: Check = async (patient) => {
   return [
     [...installed].every((one) => one === patient.version)
       ? fine(text)
-      : warning(text, "Use the krt of the version that is installed."),
+      : warning(text, "Use the version of krt that matches the kruntimes installation."),
   ];
 };
 
@@ -34,7 +35,10 @@ export const components: Check = async (patient) => {
   const names = all.map(({ metadata }) => metadata.labels?.[labels.component]);
   const missing = ["scheduler", "controller", "webhook"].filter((name) => !names.includes(name));
   const findings = missing.map((name) =>
-    broken(`there is no ${name}`, "Install the chart: helm upgrade --install kruntimes charts/kruntimes."),
+    broken(
+      `the ${name} is not installed`,
+      "Install the Helm chart: helm upgrade --install kruntimes charts/kruntimes.",
+    ),
   );
   for (const [
     index,
@@ -64,14 +68,14 @@ export const apiServices: Check = (patient) =>
       );
       if (found === undefined)
         return warning(
-          `there is no ${name}, so krt has no ${group}`,
-          "Upgrade the chart with runExtensionAPI.enabled=true.",
+          `${name} is not registered, so krt cannot access ${group}`,
+          "Upgrade the Helm release with runExtensionAPI.enabled=true.",
         );
       const { status, reason, message } = conditionOf(found.status.conditions, "Available") ?? {};
       if (status === "True") return fine(`${name} is available`);
       return broken(
         `${name}: ${reason}: ${message}`,
-        "The run-extension-api has to be ready, and port 8443 of its Pods open to the API server. Until then no namespace can be deleted.",
+        "Check that run-extension-api is ready and that the API server can reach its Pods on port 8443. Namespaces cannot be deleted until this is fixed.",
       );
     }),
   );
@@ -92,22 +96,22 @@ export const certificates: Check = async (patient) => {
       ...certificateFindings(`Secret ${namespace}/${name}`, Buffer.from(pem ?? "", "base64"), patient.clock.now()),
     );
   }
-  return orFine(findings, `none ends within ${warningDays} days`);
+  return orFine(findings, `no certificate expires within ${warningDays} days`);
 };
 
 export function certificateFindings(what: string, pem: Buffer, now: number): Finding[] {
-  const advice = "Renew it; one that the chart has made by deleting the Secret and helm upgrade.";
+  const advice = "Renew the certificate. If the Helm chart generated it, delete the Secret and run helm upgrade.";
   try {
     const end = new X509Certificate(pem).validToDate;
     const days = (end.getTime() - now) / 86_400_000;
     if (days > warningDays) return [];
     return [
       days > 0
-        ? warning(`${what} ends at ${end.toISOString()}`, advice)
-        : broken(`${what} has ended at ${end.toISOString()}`, advice),
+        ? warning(`${what} expires at ${end.toISOString()}`, advice)
+        : broken(`${what} expired at ${end.toISOString()}`, advice),
     ];
   } catch {
-    return [broken(`${what} holds no certificate`, advice)];
+    return [broken(`${what} does not contain a certificate`, advice)];
   }
 }
 
@@ -119,8 +123,11 @@ export const clocks: Check = async ({ client, clock }) => {
     if (ahead <= 5 && ahead >= -20) return [];
     const how = ahead > 0 ? `${ahead} s ahead of this machine` : `${-ahead} s behind this machine, or down`;
     return [
-      warning(`node ${name} is ${how}`, "Time limits and logs go by the clocks of nodes: check NTP there, and here."),
+      warning(
+        `node ${name} is ${how}`,
+        "Timeouts and logs depend on the node clocks. Check NTP on the node and on this machine.",
+      ),
     ];
   });
-  return orFine(findings, "those of the nodes agree with this machine's");
+  return orFine(findings, "the node clocks match this machine's clock");
 };

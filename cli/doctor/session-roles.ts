@@ -40,7 +40,7 @@ export const sessionRoles: Check = async (patient) => {
     .map(({ metadata: { namespace, name } }) =>
       warning(
         `${namespace === undefined ? `ClusterRole ${name}` : `Role ${namespace}/${name}`} can run commands in sessions, because a wildcard gives it get on runs/session`,
-        "Upgrade the chart with sessions.requireCreate=true, or replace the wildcard in the role.",
+        "Upgrade the Helm release with sessions.requireCreate=true, or replace the wildcard in the role.",
       ),
     );
   return orFine(findings, "no read-only role can connect through a wildcard");

@@ -14,10 +14,10 @@ export const kinds: Check = async (patient) => {
   const missing = Object.keys(known).filter((kind) => !served?.resources.some((one) => one.kind === kind));
   return [
     missing.length === 0
-      ? fine("all are served")
+      ? fine("all resource types are installed")
       : broken(
-          `the cluster does not know ${missing.join(", ")}`,
-          "Install or upgrade the chart with crds.install=true.",
+          `the cluster is missing these resource types: ${missing.join(", ")}`,
+          "Install or upgrade the Helm chart with crds.install=true.",
         ),
   ];
 };
@@ -29,13 +29,14 @@ export const webhook: Check = async ({ client, namespace }) => {
     source: { inline: "true" },
     env: [{ name: "KRUNTIME_OUTPUTS", value: "reserved" }],
   };
-  const advice = "The webhook has to be ready, with its certificate, and port 9443 of its Pods open to the API server.";
+  const advice =
+    "Check that the webhook is ready, that it has a valid certificate, and that the API server can reach its Pods on port 9443.";
   try {
     await client.of(runs).create({ metadata: { generateName: "doctor-", namespace }, spec }, { dryRun: "All" });
-    return [broken("a wrong Run would be admitted", advice)];
+    return [broken("the webhook did not reject an invalid Run", advice)];
   } catch (error) {
     if (!(error instanceof StatusError) || (error.code !== 422 && error.code < 500)) throw error;
-    return [error.code === 422 ? fine("it answers") : broken(error.message, advice)];
+    return [error.code === 422 ? fine("the webhook is responding") : broken(error.message, advice)];
   }
 };
 
@@ -45,14 +46,19 @@ const allRuntimes = async ({ client, only }: Patient) =>
 export const pools: Check = async (patient) => {
   const all = await allRuntimes(patient);
   if (all.length === 0)
-    return [warning("there is none", "Install the chart kruntimes-runtimes, or krt local up --runtimes bash.")];
+    return [
+      warning(
+        "no Runtimes found",
+        "Install the kruntimes-runtimes Helm chart. On a local cluster, run krt local up --runtimes bash.",
+      ),
+    ];
   const findings = all.flatMap(({ metadata: { namespace, name }, status }) => {
     const [available, degraded] = ["Available", "Degraded"].map((type) => conditionOf(status?.conditions, type));
     const advice = `krt explain -n ${namespace} runtime ${name}`;
     if (degraded?.status === "True") return [broken(`${namespace}/${name}: ${degraded.message}`, advice)];
     return available?.status === "True"
       ? []
-      : [warning(`${namespace}/${name}: ${available?.message ?? "no controller has seen it"}`, advice)];
+      : [warning(`${namespace}/${name}: ${available?.message ?? "the controller has not reconciled it yet"}`, advice)];
   });
   return orFine(findings, `${all.length} available`);
 };
@@ -60,7 +66,7 @@ export const pools: Check = async (patient) => {
 export const storage: Check = async (patient) => {
   const findings: Finding[] = [];
   for (const runtime of await allRuntimes(patient)) findings.push(...(await storeFindings(patient, runtime)));
-  return orFine(findings, "the claims and Secrets of all stores are there");
+  return orFine(findings, "all PersistentVolumeClaims and Secrets for artifact stores exist");
 };
 
 async function storeFindings(
@@ -87,11 +93,14 @@ async function storeFindings(
   );
   if (found === undefined)
     return [
-      broken(`claim ${claim} ${of} does not exist`, "Create it, with ReadWriteMany where there are several nodes."),
+      broken(
+        `PersistentVolumeClaim ${claim} ${of} does not exist`,
+        "Create the claim. If the cluster has more than one node, use the access mode ReadWriteMany.",
+      ),
     ];
   const { phase = "Bound" } = found.status ?? {};
   // A Pod that is ready has mounted it, whatever the claim says: a local cluster binds none.
   return phase === "Bound" || (status?.readyReplicas ?? 0) > 0
     ? []
-    : [warning(`claim ${claim} ${of} is ${phase}`, `kubectl -n ${namespace} describe pvc ${claim}`)];
+    : [warning(`PersistentVolumeClaim ${claim} ${of} is ${phase}`, `kubectl -n ${namespace} describe pvc ${claim}`)];
 }

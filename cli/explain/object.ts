@@ -25,8 +25,8 @@ const maxRuns = 3;
 export function explainedKind(word: string): ResourceType<Explained> {
   const found = kinds.find(({ kind }) => kind === kindCalled(word));
   if (found !== undefined) return found;
-  throw new CliError(`there is nothing to explain of a ${word}`, {
-    advice: `Name one of ${kinds.map(({ kind }) => kind.toLowerCase()).join(", ")}.`,
+  throw new CliError(`cannot explain objects of kind "${word}"`, {
+    advice: `Supported kinds: ${kinds.map(({ kind }) => kind.toLowerCase()).join(", ")}.`,
   });
 }
 

@@ -35,7 +35,7 @@ export function standingLines(kind: string, { metadata, status = {} }: Explained
     created: metadata.creationTimestamp,
     started: status.startTime,
     ended: status.completionTime,
-    "deletion asked for": metadata.deletionTimestamp,
+    "deletion requested": metadata.deletionTimestamp,
   });
   const troubles = conditions.filter(
     (one) =>
@@ -43,23 +43,19 @@ export function standingLines(kind: string, { metadata, status = {} }: Explained
   );
   const state =
     status.phase ??
-    (kind !== "Runtime"
-      ? "Pending"
-      : troubles.length === 0 && conditions.length > 0
-        ? "available"
-        : "not as it should be");
+    (kind !== "Runtime" ? "Pending" : troubles.length === 0 && conditions.length > 0 ? "available" : "not healthy");
   const since = conditions.find((one) => one.reason === reason)?.lastTransitionTime;
   return [
     `${kind} ${metadata.name} is ${state} (${times.flatMap(([what, time]) => (time ? [`${what} ${ago(time)}`] : [])).join(", ")})`,
     ...(reason === undefined
       ? []
-      : [`  ${reason}${since ? `, first ${ago(since)}` : ""}: ${message ?? ""}`, ...adviceOn(reason)]),
+      : [`  ${reason}${since ? `, first seen ${ago(since)}` : ""}: ${message ?? ""}`, ...adviceOn(reason)]),
     ...troubles.flatMap((one) => [
-      `  ${one.reason}, first ${ago(one.lastTransitionTime)}: ${one.message}`,
+      `  ${one.reason}, first seen ${ago(one.lastTransitionTime)}: ${one.message}`,
       ...adviceOn(one.reason),
     ]),
     ...(metadata.deletionTimestamp && metadata.finalizers
-      ? [`  It stays until these are done: ${metadata.finalizers.join(", ")}`]
+      ? [`  Deletion is waiting for these finalizers: ${metadata.finalizers.join(", ")}`]
       : []),
   ];
 }
@@ -72,9 +68,9 @@ export function chartLines(kind: string, { status }: Explained): string[] {
   const state = String(chart.persistence.restore(status).value);
   const moves = nextMoves(model, state);
   return [
-    `Chart ${model.name}: ${[...passedStates(model, state, status?.reason), `[${state}]`].join(" -> ")}`,
+    `Statechart ${model.name}: ${[...passedStates(model, state, status?.reason), `[${state}]`].join(" -> ")}`,
     `  ${model.states.find(({ name }) => name === state)?.description}`,
-    moves.length === 0 ? "Nothing can happen to it any more." : "What can happen next:",
+    moves.length === 0 ? "This is a final state." : "Possible next transitions:",
     ...moves.map(
       ({ event, to, writers, description }) => `  ${event} -> ${to}, by the ${writers.join(" or ")}: ${description}`,
     ),

@@ -29,7 +29,7 @@ export function typedInputs(
   if (!result.ok) {
     const unknown = Object.keys(given).find((name) => !inputs.has(name));
     const advice = unknown === undefined ? undefined : suggestion(unknown, inputs.keys());
-    throw new CliError(`the inputs do not fit ${used}`, {
+    throw new CliError(`invalid inputs for ${used}`, {
       details: result.errors.map((error) => formatFieldError(error).replace(/^inputs[.[]?/, "")),
       ...(advice === undefined ? {} : { advice }),
     });
@@ -56,8 +56,8 @@ export function withInputs(plan: Plan, given: Given): Plan {
     return { ...execution, object: { ...object, spec: { ...object.spec, inputs } } };
   });
   if (set > 0) return { ...plan, executions };
-  throw new CliError("--set is for Workflows, and the files run none", {
-    advice: "Name a file with the Workflow, or write the values into the file.",
+  throw new CliError("--set applies only to Workflows, but the files do not run a Workflow", {
+    advice: "Include the file that defines the Workflow, or set the values in the manifest.",
   });
 }
 

@@ -18,19 +18,28 @@ export function directoryError(path: string, error: unknown): CliError {
     why: string,
     advice = "Choose another directory with --state-dir.",
     exitCode = exitCodes.usage as number,
-  ) => new CliError(`${path} cannot be the directory of a local cluster: ${why}`, { advice, exitCode, cause: error });
+  ) =>
+    new CliError(`cannot use ${path} as the state directory of a local cluster: ${why}`, {
+      advice,
+      exitCode,
+      cause: error,
+    });
   if (isOutOfRoom(error)) {
-    return of("there is no room left", "Make room, or choose another directory with --state-dir.", exitCodes.platform);
+    return of(
+      "no space left on the device",
+      "Free some disk space, or choose another directory with --state-dir.",
+      exitCodes.platform,
+    );
   }
   if (code === "EACCES" || code === "EPERM" || closedDatabase.has(errcode)) {
     return of(
-      "you may not read or write there",
-      "If it is another user's, only they see its cluster; --state-dir names a directory of yours.",
+      "permission denied",
+      "If the directory belongs to another user, only that user can access its cluster. Use --state-dir to choose a directory that you own.",
     );
   }
-  if (code === "ENOTDIR" || code === "EEXIST") return of("a part of the path is no directory");
+  if (code === "ENOTDIR" || code === "EEXIST") return of("part of the path is not a directory");
   if (code === "EROFS") return of("the file system is read-only");
-  if (code === "ENOENT") return of("no directory can be made there");
+  if (code === "ENOENT") return of("the directory cannot be created");
   return of(message);
 }
 

@@ -8,13 +8,17 @@ import { stopLocal } from "./stop.ts";
 export const addDown: AddCommand = (parent, env, end) => {
   const command = parent
     .command("down")
-    .summary("stop the cluster; it keeps its state")
-    .description("Stops the cluster and everything that runs in it. The next `up` goes on with what it knew.")
+    .summary("stop the local cluster and keep its state")
+    .description(
+      "Stops the local cluster and everything running in it. The state is kept, so the next `local up` continues from it.",
+    )
     .action(async (flags: StateFlags) => {
       const directory = stateDirectory(flags.stateDir, env.variables);
       const stopped = await stopLocal(directory, env);
-      env.out.write(stopped ? `Stopped the cluster on ${directory}\n` : `No cluster runs on ${directory}\n`);
+      env.out.write(stopped ? `Stopped the cluster in ${directory}\n` : `No cluster is running in ${directory}\n`);
       end(exitCodes.succeeded);
     });
-  withExamples(withStateOption(command), env, "local down", [["The cluster of the default directory", "local down"]]);
+  withExamples(withStateOption(command), env, "local down", [
+    ["Stop the cluster in the default state directory", "local down"],
+  ]);
 };

@@ -68,7 +68,7 @@ function platformError(error: unknown, log: LogFile): CliError {
   const why = errorMessage(error);
   return new CliError(`the local cluster failed: ${why}`, {
     details: log.tail(logTail),
-    advice: "This is no fault of your files. Run it again with --keep --verbose to see more.",
+    advice: "Your files did not cause this error. For more details, run the command again with --keep --verbose.",
     exitCode: exitCodes.platform,
     cause: error,
   });

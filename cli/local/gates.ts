@@ -38,7 +38,9 @@ async function answer(gate: Gate, around: GatePromptDeps, signal: AbortSignal): 
     if (signal.aborted) return;
     if (request === undefined) {
       const command = `${env.invokedAs} workflow resume ${name} -n ${namespace} --kubeconfig ${cluster.kubeconfig}`;
-      return display.note(`${gate.job}/${gate.step} waits; without a terminal here: ${command}`);
+      return display.note(
+        `${gate.job}/${gate.step} is waiting for approval, but krt cannot prompt without a terminal. To approve it, run: ${command}`,
+      );
     }
     try {
       return void (await performAction(
@@ -62,7 +64,7 @@ async function question(
   const nodeFieldSelector = `name=${job}/${step}`;
   let word: string | undefined = "";
   while (word !== undefined && !/^\s*[yn]/i.test(word))
-    word = await env.ask(`${job}/${step}: ${printable(message)}. Go on? [y/n] `, signal);
+    word = await env.ask(`${job}/${step}: ${printable(message)}. Continue? [y/n] `, signal);
   if (word === undefined) return undefined;
   if (/^\s*n/i.test(word)) return { action: "Stop", parameters: { stop: { nodeFieldSelector } } };
   const used = { name: run.spec.workflowRef?.name ?? "", namespace: run.metadata.namespace };

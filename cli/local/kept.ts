@@ -11,11 +11,11 @@ export function keptLines(directory: string, view: View | undefined): string[] {
     ([namespace, ref]) => `  artifact ${ref.name}: ${artifactPath(directory, namespace, ref)}`,
   );
   return [
-    `Kept ${directory}; remove it when you are done with it.`,
+    `Kept ${directory}. Delete it when you no longer need it.`,
     ...artifacts,
     `  workspaces: ${directory}/pods/*/workspace/persistent/`,
-    `  output of Runs: ${directory}/pods/*/runtimed.log`,
-    `  log of the cluster: ${clusterLog(directory)}`,
+    `  Run output: ${directory}/pods/*/runtimed.log`,
+    `  cluster log: ${clusterLog(directory)}`,
   ];
 }
 

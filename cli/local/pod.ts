@@ -26,7 +26,7 @@ const components: Readonly<Record<string, string>> = {
 
 /** `krt local pod list`, `krt local pod kill POD` */
 export const addPod: AddCommand = (parent, env, end) => {
-  const pod = parent.command("pod").description("Pods of the cluster, and how to lose them: for drills");
+  const pod = parent.command("pod").description("list the local cluster's Pods, or kill them to test recovery");
   pod.showHelpAfterError(`     See ${env.invokedAs} local pod --help.`);
   const list = pod
     .command("list")
@@ -36,20 +36,20 @@ export const addPod: AddCommand = (parent, env, end) => {
       await withPods(flags, env, async (_client, all) => {
         const rows = all.map((one) => rowOf(one, env.clock.now()));
         const lines = tableLines(["NAMESPACE", "NAME", "RUNTIME", "READY", "STATUS", "RESTARTS", "AGE"], rows);
-        if (rows.length === 0) env.err.write("There is no Pod; make a Runtime first.\n");
+        if (rows.length === 0) env.err.write("No Pods found. Create a Runtime first.\n");
         else env.out.write(lines.map((line) => `${line}\n`).join(""));
       });
       end(exitCodes.succeeded);
     });
-  withExamples(withStateOption(list), env, "local pod list", [["All Pods", "local pod list"]]);
+  withExamples(withStateOption(list), env, "local pod list", [["List all Pods", "local pod list"]]);
 
   const kill = pod
     .command("kill")
     .description(
-      "Loses a Pod at once, as the loss of its node would; with --container only that one crashes and is restarted.",
+      "Kills a Pod immediately, as if its node had failed. With --container, crashes only that container, which is then restarted.",
     )
     .argument("<POD>", "name of the Pod")
-    .option("-c, --container <name>", `only this container: ${Object.keys(components).join(" or ")}`)
+    .option("-c, --container <name>", `only kill this container: ${Object.keys(components).join(" or ")}`)
     .action(async (name: string, flags: KillFlags) => {
       const component = componentOf(flags.container);
       await withPods(flags, env, async (client, all) => {
@@ -59,14 +59,14 @@ export const addPod: AddCommand = (parent, env, end) => {
       });
       env.out.write(
         flags.container === undefined
-          ? `Pod ${name} is gone\n`
+          ? `Pod ${name} was killed\n`
           : `Container ${flags.container} of Pod ${name} was killed\n`,
       );
       end(exitCodes.succeeded);
     });
   withExamples(withStateOption(kill), env, "local pod kill", [
-    ["The whole Pod", "local pod kill runtime-bash-1a2b3c4d-xyz12"],
-    ["Only its agent", "local pod kill runtime-bash-1a2b3c4d-xyz12 --container runtimed"],
+    ["Kill a whole Pod", "local pod kill runtime-bash-1a2b3c4d-xyz12"],
+    ["Kill only the Pod's agent", "local pod kill runtime-bash-1a2b3c4d-xyz12 --container runtimed"],
   ]);
 };
 
@@ -101,8 +101,8 @@ function componentOf(container: string | undefined): string | undefined {
   const component = Object.hasOwn(components, container) ? components[container] : undefined;
   if (component !== undefined) return component;
   const known = Object.keys(components);
-  throw new CliError(`Pods have no container ${container} that runs`, {
-    advice: suggestion(container, known) ?? `They have ${known.join(" and ")}.`,
+  throw new CliError(`unknown container "${container}"`, {
+    advice: suggestion(container, known) ?? `Valid containers: ${known.join(", ")}.`,
   });
 }
 
@@ -110,8 +110,8 @@ function findPod(name: string, all: readonly Pod[]): Pod {
   const found = all.find(({ metadata }) => metadata.name === name);
   if (found !== undefined) return found;
   const names = all.map(({ metadata }) => metadata.name);
-  const there = names.length === 0 ? "There is none at all." : `There are ${names.join(", ")}.`;
-  throw new CliError(`there is no Pod ${name}`, {
+  const there = names.length === 0 ? "The cluster has no Pods." : `Available Pods: ${names.join(", ")}.`;
+  throw new CliError(`Pod "${name}" not found`, {
     advice: suggestion(name, names) ?? there,
     exitCode: exitCodes.refused,
   });
@@ -123,8 +123,8 @@ async function killPod({ metadata: { name, namespace, uid } }: Pod, client: Clie
 
 async function crash({ metadata: { name, uid } }: Pod, component: string, container: string, { machine }: Environment) {
   if ((await machine.crash(uid, component)) > 0) return;
-  throw new CliError(`container ${container} of Pod ${name} has no process now`, {
-    advice: "It may just be restarted: try again.",
+  throw new CliError(`container ${container} of Pod ${name} is not running`, {
+    advice: "The container may be restarting. Try again.",
     exitCode: exitCodes.failed,
   });
 }

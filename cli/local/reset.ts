@@ -15,14 +15,16 @@ interface Flags extends StateFlags {
 export const addReset: AddCommand = (parent, env, end) => {
   const command = parent
     .command("reset")
-    .summary("stop the cluster and forget everything")
-    .description("Stops the cluster and removes its directory: objects, artifacts, workspaces, logs and kubeconfig.")
-    .option("-y, --yes", "do not ask")
+    .summary("stop the local cluster and delete its state")
+    .description(
+      "Stops the local cluster and deletes its state directory, including all objects, artifacts, workspaces, logs and the kubeconfig.",
+    )
+    .option("-y, --yes", "do not ask for confirmation")
     .action(async (flags: Flags) => {
       const directory = stateDirectory(flags.stateDir, env.variables);
       const names = await namesIn(directory, env);
       if (names === undefined) {
-        env.out.write(`There is nothing at ${directory}\n`);
+        env.out.write(`Nothing to remove: ${directory} does not exist\n`);
       } else {
         refuseForeign(directory, names);
         if (!flags.yes) await confirm(directory, env);
@@ -33,7 +35,7 @@ export const addReset: AddCommand = (parent, env, end) => {
       end(exitCodes.succeeded);
     });
   withExamples(withStateOption(command), env, "local reset", [
-    ["Without a question, for scripts", "local reset --yes"],
+    ["Reset without a confirmation prompt", "local reset --yes"],
   ]);
 };
 
@@ -50,13 +52,13 @@ async function namesIn(directory: string, { files }: Environment): Promise<reado
 function refuseForeign(directory: string, names: readonly string[]): void {
   const ours = stateLayout(directory).database.slice(directory.length + 1);
   if (names.length === 0 || (names.includes("lock") && names.includes(ours))) return;
-  throw new CliError(`${directory} is not the directory of a local cluster`, {
-    advice: "Check --state-dir; nothing was removed.",
+  throw new CliError(`${directory} is not the state directory of a local cluster`, {
+    advice: "Nothing was removed. Check the value of --state-dir.",
   });
 }
 
 async function confirm(directory: string, { ask, interrupted }: Environment): Promise<void> {
-  const answer = await ask(`Remove ${directory} with everything in it? [y/N] `, interrupted);
+  const answer = await ask(`Remove ${directory} and everything in it? [y/N] `, interrupted);
   if (/^y/i.test(answer ?? "")) return;
   throw new CliError("nothing was removed", { advice: "Answer y, or pass --yes." });
 }

@@ -94,7 +94,8 @@ async function inCluster(
   const asking = new AbortController();
   answerGates({ cluster, display, env, logger }, asking.signal);
   const end = await waitForEnd(watched, options.timeoutMs, env).finally(() => asking.abort());
-  if (end === "interrupted") display.note("Interrupted: ending everything; another Ctrl-C leaves at once");
+  if (end === "interrupted")
+    display.note("Interrupted. Stopping all runs. Press Ctrl-C again to exit without waiting.");
   const unfinished = watched.unfinished();
   await watched.stop();
   return () => {
@@ -141,9 +142,9 @@ function resultOf(end: End, view: View, unfinished: readonly string[], timeoutMs
     case "interrupted":
       return { code: exitCodes.interrupted, view };
     case "timeout": {
-      const problem = new CliError(`not everything was over after ${formatDuration(timeoutMs)}`, {
+      const problem = new CliError(`some runs did not finish within ${formatDuration(timeoutMs)}`, {
         details: unfinished,
-        advice: "Raise --timeout, or see above what it waited for.",
+        advice: "Check the lines above to see what was still unfinished, or increase --timeout.",
         exitCode: exitCodes.timeout,
       });
       return { code: exitCodes.timeout, view, problem };

@@ -6,18 +6,18 @@ import type { SecretFlags } from "./secrets.ts";
 
 const examples = `
 Examples:
-  A Workflow and the Runtime that runs it, with the output of the steps:
+  Run a Workflow with its Runtime, and show the output of the steps:
     krt local run runtime.yaml workflow.yaml --follow
 
-  All manifests of a directory, keeping artifacts and workspaces for a look:
+  Run all manifests in a directory, and keep the artifacts and workspaces:
     krt local run examples/data-sharing --keep
 
-  From another program:
+  Read a manifest from standard input:
     krt local run runtime.yaml - < workflow.yaml
 
-WorkflowRuns and Runs in the files are executed as they are. Without any, each
-Workflow that no other one uses is executed once. Nothing is left running when
-the command ends.`;
+If the files contain WorkflowRuns or Runs, krt runs those. Otherwise, it runs each
+Workflow that is not called by another Workflow. Nothing is left running after
+the command exits.`;
 
 interface Flags extends SecretFlags {
   readonly namespace?: string;
@@ -33,25 +33,25 @@ interface Flags extends SecretFlags {
 export function addRun(local: Command, env: Environment, end: (code: ExitCode) => void): void {
   local
     .command("run")
-    .summary("run the workflows of files in a temporary cluster")
+    .summary("run workflows from files in a temporary cluster")
     .description(
       "Starts a cluster in a temporary directory, applies the manifests, runs their workflows, shows the progress, " +
-        "and ends with the result.",
+        "and exits with the result.",
     )
-    .argument("<FILE...>", "YAML or JSON files, directories of them, or - for standard input")
-    .option("-n, --namespace <name>", "namespace of objects that name none (default: default)")
-    .option("-f, --follow", "show the output of the Runs while they run")
-    .option("--set <name=value>", "input of the Workflows; may be given several times", pairs)
-    .option("--secret <name>", "the variable of that name is secrets.NAME; may be given several times", collected)
-    .option("--secret-file <file>", "secrets as lines of NAME=value")
-    .option("--workflow <name>", "run only this Workflow of the files; may be given several times", collected)
-    .option("--keep", "keep the directory of the cluster, and tell where things are in it")
+    .argument("<FILE...>", "YAML or JSON files, directories that contain them, or - for standard input")
+    .option("-n, --namespace <name>", "namespace for objects that do not specify one (default: default)")
+    .option("-f, --follow", "stream the output of the Runs")
+    .option("--set <name=value>", "set an input of the Workflows (repeatable)", pairs)
+    .option("--secret <name>", "expose the environment variable with this name as secrets.NAME (repeatable)", collected)
+    .option("--secret-file <file>", "read secrets from a file of NAME=value lines")
+    .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collected)
+    .option("--keep", "keep the cluster's directory, and print the paths of artifacts, workspaces and logs")
     .addOption(
-      new Option("--timeout <duration>", "longest time until everything is over, e.g. 90s, 5m, 1h")
+      new Option("--timeout <duration>", "total time limit for all runs, e.g. 90s, 5m, 1h")
         .argParser(duration)
         .default(600_000, "10m"),
     )
-    .option("--verbose", "show the log of the cluster, too")
+    .option("--verbose", "also show the cluster's log")
     .addHelpText("after", examples.replaceAll("    krt ", `    ${env.invokedAs} `))
     .showHelpAfterError(`     See ${env.invokedAs} local run --help.`)
     .action(async (paths: string[], flags: Flags) => {

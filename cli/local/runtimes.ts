@@ -34,8 +34,10 @@ export function parseRuntimes(text: string): Name[] {
   return text.split(",").map((word) => {
     const found = names.find((name) => name === word.trim());
     if (found !== undefined) return found;
-    throw new CliError(`krt brings no Runtime ${word}`, {
-      advice: suggestion(word, names) ?? `Write one or more of ${names.join(",")}; others are applied from files.`,
+    throw new CliError(`unknown built-in Runtime "${word}"`, {
+      advice:
+        suggestion(word, names) ??
+        `Choose one or more of ${names.join(",")}. To use another Runtime, apply its manifest.`,
     });
   });
 }

@@ -29,10 +29,10 @@ export async function readSecrets(
       if (key !== undefined && value !== undefined) return [key, value];
       throw new CliError(
         key === undefined
-          ? "the name of a secret has letters, digits and _ only"
-          : `--secret ${name}: there is no such variable`,
+          ? "a secret name can contain only letters, digits and _"
+          : `--secret ${name}: this environment variable is not set`,
         {
-          advice: "Export NAME and pass --secret NAME, or write lines NAME=value into a --secret-file.",
+          advice: "Export NAME and pass --secret NAME, or put NAME=value lines in a file and pass --secret-file.",
         },
       );
     }),
@@ -46,8 +46,8 @@ export function withSecrets(manifests: readonly Manifest[], values: ReadonlyMap<
     ({ resource, object }) => resource.kind === secrets.kind && object.metadata.name === workflowSecrets,
   );
   if (own !== undefined) {
-    throw new CliError(`${own.file} has the Secret ${workflowSecrets} already`, {
-      advice: "Leave it out, or --secret and --secret-file.",
+    throw new CliError(`${own.file} already defines the Secret ${workflowSecrets}`, {
+      advice: "Either remove that Secret from the file, or omit --secret and --secret-file.",
     });
   }
   const data = Object.fromEntries([...values].map(([key, value]) => [key, Buffer.from(value).toString("base64")]));

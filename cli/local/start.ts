@@ -24,7 +24,7 @@ export async function startLocal(
     if (isOutOfRoom(error)) throw directoryError(directory, error);
     if (!(error instanceof Error && error.name === "StateInUseError")) throw error;
     throw new CliError(error.message, {
-      advice: `\`${invokedAs} local down\` stops it; --state-dir chooses another directory.`,
+      advice: `Stop that cluster with \`${invokedAs} local down\`, or choose another directory with --state-dir.`,
       exitCode: exitCodes.failed,
       cause: error,
     });

@@ -24,7 +24,7 @@ export function stateDirectory(named: string | undefined, variables: Environment
   const directory = resolve(named ?? join(base, "krt"));
   if (Buffer.byteLength(directory) > maxStatePath) {
     throw new CliError(`the path ${directory} is too long for the sockets of a local cluster`, {
-      advice: `Choose one of at most ${maxStatePath} bytes with --state-dir.`,
+      advice: `Use --state-dir to choose a path of at most ${maxStatePath} bytes.`,
     });
   }
   return directory;
@@ -37,8 +37,8 @@ export const logOf = (directory: string): string => `${directory}/cluster.log`;
 export function requireRunning(directory: string, { invokedAs }: Pick<Environment, "invokedAs">) {
   const running = clusterOn(directory);
   if (running !== undefined) return running;
-  throw new CliError(`no local cluster runs on ${directory}`, {
-    advice: `\`${invokedAs} local up\` starts one; --state-dir names another directory.`,
+  throw new CliError(`no local cluster is running in ${directory}`, {
+    advice: `Start one with \`${invokedAs} local up\`, or choose another directory with --state-dir.`,
     exitCode: exitCodes.failed,
   });
 }

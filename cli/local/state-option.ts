@@ -6,5 +6,8 @@ export interface StateFlags {
 
 /** Adds the flag that tells local clusters apart. */
 export function withStateOption(command: Command): Command {
-  return command.option("--state-dir <directory>", "where the cluster keeps everything (default: ~/.local/state/krt)");
+  return command.option(
+    "--state-dir <directory>",
+    "directory that stores the cluster's state (default: ~/.local/state/krt)",
+  );
 }

@@ -15,11 +15,11 @@ import { type StateFlags, withStateOption } from "./state-option.ts";
 export const addStatus: AddCommand = (parent, env, end) => {
   const command = parent
     .command("status")
-    .summary("tell where the cluster is and what runs in it")
-    .description("Tells address, process, Pods and Runs of the cluster; fails when it does not run.")
+    .summary("show the status of the local cluster")
+    .description("Shows the local cluster's address, process ID, Pods and Runs. Fails if the cluster is not running.")
     .action(async (flags: StateFlags) => {
       const directory = stateDirectory(flags.stateDir, env.variables);
-      const { pid, server = "(it starts)", kubeconfig } = requireRunning(directory, env);
+      const { pid, server = "(starting)", kubeconfig } = requireRunning(directory, env);
       const where = [
         ["Address", server],
         ["Process", pid],
@@ -46,7 +46,7 @@ export const addStatus: AddCommand = (parent, env, end) => {
       end(exitCodes.succeeded);
     });
   withExamples(withStateOption(command), env, "local status", [
-    ["The cluster of the default directory", "local status"],
+    ["Show the cluster in the default state directory", "local status"],
   ]);
 };
 

@@ -19,8 +19,8 @@ export async function stopLocal(directory: string, { clock, machine }: Environme
   if (running === undefined) return false;
   const { pid } = running;
   if (pid === "unknown") {
-    throw new CliError(`a process that does not say who it is holds ${directory}`, {
-      advice: `Find it with fuser ${directory}/lock, and end it.`,
+    throw new CliError(`${directory} is locked by an unknown process`, {
+      advice: `Find the process with \`fuser ${directory}/lock\`, and stop it.`,
       exitCode: exitCodes.platform,
     });
   }
@@ -33,5 +33,5 @@ export async function stopLocal(directory: string, { clock, machine }: Environme
       await sleep(clock, lookMs);
     }
   }
-  throw new CliError(`process ${pid} does not end`, { exitCode: exitCodes.platform });
+  throw new CliError(`process ${pid} did not exit after SIGTERM and SIGKILL`, { exitCode: exitCodes.platform });
 }

@@ -33,14 +33,14 @@ const logTail = 20;
 export const addUp: AddCommand = (parent, env, end) => {
   const command = parent
     .command("up")
-    .summary("start a cluster that keeps its state")
+    .summary("start a persistent local cluster")
     .description(
-      "Starts a cluster on this machine and writes a kubeconfig for kubectl and krt. What it knows survives its end, and the " +
-        "end of its process. Without --detach it runs until Ctrl-C.",
+      "Starts a cluster on this machine and writes a kubeconfig for kubectl and krt. The cluster's state survives restarts and " +
+        "crashes. Without --detach, the cluster runs until you press Ctrl-C.",
     )
-    .option("-d, --detach", "leave it running in the background, and print the path of its kubeconfig")
-    .option("--runtimes <names>", "Runtimes to make in namespace default, of bash, python and node, e.g. bash,python")
-    .option("--verbose", "show the log of the cluster, too; without --detach")
+    .option("-d, --detach", "run the cluster in the background, and print the path to its kubeconfig")
+    .option("--runtimes <names>", "comma-separated Runtimes to create in the default namespace: bash, python or node")
+    .option("--verbose", "also show the cluster's log (ignored with --detach)")
     .action(async (flags: Flags) => {
       const directory = stateDirectory(flags.stateDir, env.variables);
       const runtimes = flags.runtimes === undefined ? [] : parseRuntimes(flags.runtimes);
@@ -48,9 +48,9 @@ export const addUp: AddCommand = (parent, env, end) => {
       end(await up(directory, runtimes, flags.verbose === true, env));
     });
   withExamples(withStateOption(command), env, "local up", [
-    ["In the background, with a Runtime", "local up --detach --runtimes bash"],
-    ["Then, with kubectl or krt", "run -- echo hello"],
-    ["Two clusters side by side", "local up --detach --state-dir /tmp/other"],
+    ["Start a cluster in the background, with a bash Runtime", "local up --detach --runtimes bash"],
+    ["Then use the cluster with kubectl or krt", "run -- echo hello"],
+    ["Start a second cluster", "local up --detach --state-dir /tmp/other"],
   ]);
 };
 
@@ -79,13 +79,13 @@ async function foreground(
 }
 
 const readyText = (kubeconfig: string) =>
-  `The cluster is ready; Ctrl-C stops it. In another terminal:\n  export KUBECONFIG=${kubeconfig}\n`;
+  `The cluster is ready. Press Ctrl-C to stop it. To use it, run this in another terminal:\n  export KUBECONFIG=${kubeconfig}\n`;
 
 async function detached(directory: string, runtimes: Runtimes, _verbose: boolean, env: Environment): Promise<ExitCode> {
   const path = await env.machine.makeDirectory(directory);
   const before = await livingCluster(path, env);
   if (before === undefined) await spawnCluster(path, env);
-  else env.err.write(`It runs already, as process ${before.pid}.\n`);
+  else env.err.write(`The cluster is already running as process ${before.pid}.\n`);
   await inCluster({ kubeconfig: kubeconfigOf(path) }, env, ({ client }) =>
     provideRuntimes(runtimes, { ...env, client }, env.interrupted),
   );
@@ -124,10 +124,10 @@ async function spawnCluster(path: string, env: Environment): Promise<RunningClus
   const details = log.tail(logTail);
   log.close();
   throw new CliError(
-    `the local cluster did not start: ${end ?? `it does not answer after ${startPatienceMs / 1000}s`}`,
+    `the local cluster did not start: ${end ?? `it did not respond within ${startPatienceMs / 1000}s`}`,
     {
       details,
-      advice: `Its log is ${logOf(path)}.`,
+      advice: `See the full log in ${logOf(path)}.`,
       exitCode: exitCodes.platform,
     },
   );

@@ -138,7 +138,7 @@ function changedNumbers(document: Document) {
     Scalar(_, { value, source, range }) {
       if (typeof value !== "number" || String(value) === source) return;
       const message = `${source} is read as the number ${value}, as on GitHub`;
-      found.push({ offset: range?.[0] ?? 0, message, advice: "Put quotes around it." });
+      found.push({ offset: range?.[0] ?? 0, message, advice: "Put the value in quotes." });
     },
   });
   return found;
@@ -162,7 +162,7 @@ async function calledBy(
     // Workflows that call each other are read once; their circle is told of when they are compiled.
     const others = {
       ...files,
-      read: (path: string) => (path === file ? Promise.reject(new Error("a circle")) : files.read(path)),
+      read: (path: string) => (path === file ? Promise.reject(new Error("circular workflow call")) : files.read(path)),
     };
     return bytes && readGithub(file, decodeText(bytes) ?? "", namespace, machines, others);
   });

@@ -31,11 +31,11 @@ const order: readonly AnyResource[] = [
 
 /** Kinds that Kubernetes has for what one of ours does; people try them first. */
 const instead: Readonly<Record<string, string>> = {
-  Pod: "Write a Run, or a Runtime for Pods that are kept.",
-  Deployment: "Write a Runtime: its Pods are kept running.",
-  ReplicaSet: "Write a Runtime: its Pods are kept running.",
-  Job: "Write a Run.",
-  CronJob: "Write a Workflow with on.schedule.",
+  Pod: "Use a Run, or a Runtime for long-lived Pods.",
+  Deployment: "Use a Runtime, which keeps its Pods running.",
+  ReplicaSet: "Use a Runtime, which keeps its Pods running.",
+  Job: "Use a Run.",
+  CronJob: "Use a Workflow with on.schedule.",
 };
 
 /** Position of a kind in the order of application. */
@@ -49,14 +49,18 @@ export function findKind(
   const resource = order.find((one) => one.kind === kind);
   if (resource === undefined) {
     const names = order.map((one) => one.kind);
-    const advice = instead[kind] ?? suggestion(kind, names) ?? `krt takes ${names.join(", ")}.`;
-    return { field: "kind", message: kind in instead ? `krt takes no ${kind}` : `there is no kind ${kind}`, advice };
+    const advice = instead[kind] ?? suggestion(kind, names) ?? `Supported kinds: ${names.join(", ")}.`;
+    return {
+      field: "kind",
+      message: kind in instead ? `krt does not support the kind ${kind}` : `unknown kind "${kind}"`,
+      advice,
+    };
   }
   const expected = apiVersionOf(resource);
   if (apiVersion === expected) return resource;
   return {
     field: "apiVersion",
-    message: `there is no ${kind} in apiVersion ${apiVersion}`,
-    advice: `Write apiVersion: ${expected}.`,
+    message: `kind ${kind} does not exist in apiVersion ${apiVersion}`,
+    advice: `Use apiVersion: ${expected}.`,
   };
 }

@@ -39,17 +39,21 @@ export function toManifest(
   const { file, value, at, scalar, line } = document;
   const problem = (path: string, message: string, advice?: string): Problem => ({ file, ...at(path), message, advice });
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
-    return problem("", "this document is no object", "Write apiVersion, kind, metadata and spec.");
+    return problem("", "this document is not an object", "A manifest needs apiVersion, kind, metadata and spec.");
   }
   const apiVersion = member(value, "apiVersion");
   const kind = member(value, "kind");
   if (!isText(kind)) {
     const { message } = isNothing(kind) ? missing : notText(kind, scalar("kind")?.source);
-    return problem("kind", `kind ${message}`, "Write what the object is, e.g. kind: Workflow.");
+    return problem("kind", `kind ${message}`, "Specify the kind of object, e.g. kind: Workflow.");
   }
   if (!isText(apiVersion)) {
     const { message } = isNothing(apiVersion) ? missing : notText(apiVersion, scalar("apiVersion")?.source);
-    return problem("apiVersion", `apiVersion ${message}`, "Write e.g. apiVersion: kruntimes.io/v1alpha1.");
+    return problem(
+      "apiVersion",
+      `apiVersion ${message}`,
+      "Specify the API version, e.g. apiVersion: kruntimes.io/v1alpha1.",
+    );
   }
   const resource = findKind(apiVersion, kind);
   if ("message" in resource) return problem(resource.field, resource.message, resource.advice);
@@ -62,8 +66,8 @@ export function toManifest(
 
   const own = member(metadata, "namespace");
   if (isText(own) && namespace !== undefined && own !== namespace) {
-    const advice = "Leave out one of the two.";
-    return problem("metadata.namespace", `namespace ${own} is not ${namespace}, which --namespace says`, advice);
+    const advice = "Remove metadata.namespace or omit --namespace.";
+    return problem("metadata.namespace", `namespace ${own} does not match --namespace ${namespace}`, advice);
   }
   const place = isText(own) ? own : (namespace ?? fallback);
   const object = { ...content, metadata: { ...content.metadata, namespace: place } };
@@ -100,7 +104,7 @@ export function duplicates(manifests: readonly Manifest[]): Problem[] {
       first.set(key, manifest);
       continue;
     }
-    const message = `${resource.kind} ${name} was defined before, at ${other.file}:${other.at("metadata.name").line}`;
+    const message = `${resource.kind} ${name} is already defined at ${other.file}:${other.at("metadata.name").line}`;
     problems.push({ file, ...at("metadata.name"), message, advice: "Rename or remove one of them." });
   }
   return problems;

@@ -27,9 +27,9 @@ export function metadataFault(
   const noMap = (path: string, value: unknown): MetadataProblem | undefined =>
     isNothing(value) || (typeof value === "object" && !Array.isArray(value))
       ? undefined
-      : { path, message: `must be a map, and is ${nameOfType(value)}` };
+      : { path, message: `must be a map, but is ${nameOfType(value)}` };
   const wrong = noMap("metadata", metadata);
-  if (wrong !== undefined) return { ...wrong, advice: "Write name below it." };
+  if (wrong !== undefined) return { ...wrong, advice: "Put name on an indented line under metadata." };
   const noText = (path: string, value: unknown): MetadataProblem | undefined =>
     typeof value === "string" || isNothing(value) ? undefined : { path, ...notText(value, written(path)) };
   for (const key of ["name", "generateName", "namespace"]) {

@@ -127,7 +127,7 @@ function faultOf(document: Document): { readonly offset: number; readonly messag
   visit(document, {
     Pair(_, { key }) {
       if (isScalar(key) || isAlias(key)) return undefined;
-      fault = { offset: (key as Node | null)?.range?.[0] ?? 0, message: "a key must be text" };
+      fault = { offset: (key as Node | null)?.range?.[0] ?? 0, message: "a key must be a string" };
       return visit.BREAK;
     },
     Scalar(_, { value, range }) {
@@ -138,7 +138,7 @@ function faultOf(document: Document): { readonly offset: number; readonly messag
     Alias(_, alias, path) {
       const target = alias.resolve(document);
       if (target !== undefined && !path.includes(target)) return undefined;
-      const message = target === undefined ? "there is no anchor" : "an alias cannot stand in its own anchor,";
+      const message = target === undefined ? "undefined anchor" : "an alias cannot appear inside its own anchor";
       fault = { offset: alias.range?.[0] ?? 0, message: `${message} &${alias.source}` };
       return visit.BREAK;
     },

@@ -5,12 +5,18 @@ import { notText, type WrongType } from "./wrong-type.ts";
 
 /** What a text must be, for patterns that several fields share. */
 const words: ReadonlyMap<string, string> = new Map([
-  [patterns.duration, "Write a duration: 250ms, 90s, 5m, 1h30m."],
-  [patterns.subdomain, "Write lower-case letters, digits, - and ., with a letter or digit at both ends."],
-  [patterns.label, "Write lower-case letters, digits and -, with a letter or digit at both ends."],
-  [patterns.relativePath, "Write a path without leading /, empty parts, . and .."],
-  [patterns.workingPath, 'Write a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.'],
-  [identifierPattern, "Write letters, digits, - and _, with a letter first and a letter or digit last."],
+  [patterns.duration, "Use a duration such as 250ms, 90s, 5m or 1h30m."],
+  [
+    patterns.subdomain,
+    "Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.",
+  ],
+  [patterns.label, "Use only lowercase letters, digits and hyphens, and start and end with a letter or digit."],
+  [patterns.relativePath, 'Use a relative path with no empty, "." or ".." segments.'],
+  [patterns.workingPath, 'Use a relative path such as dist/app.tgz or ./app.tgz, without ".." or a trailing slash.'],
+  [
+    identifierPattern,
+    "Use only letters, digits, hyphens and underscores. Start with a letter, and end with a letter or digit.",
+  ],
 ]);
 
 const mismatch = /^(Invalid value: .*?): \S+ in body should match '(.*)'$/s;
@@ -20,28 +26,28 @@ const badName = /^(Invalid value: .*?): a lowercase RFC 1123 (subdomain|label) m
 
 /** Types as the API server calls them. */
 const types: Readonly<Record<string, string>> = {
-  string: "a text",
+  string: "a string",
   array: "a list",
   object: "a map",
   integer: "a whole number",
   number: "a number",
   boolean: "true or false",
-  null: "nothing",
+  null: "empty",
 };
 
 const wrongType = /^Invalid value: "\w+": (\S+) in body must be of type (\w+): "(\w+)"$/;
 
 /** What people write as a single text, and is a list here. */
 const lists: Readonly<Record<string, string>> = {
-  needs: "Write needs: [JOB].",
-  options: "Write options: [VALUE, VALUE].",
-  steps: "Write each step behind a dash.",
+  needs: "Use a list: needs: [JOB].",
+  options: "Use a list: options: [VALUE, VALUE].",
+  steps: "Start each step with a dash.",
 };
 
 /** What people write as a list or a map, and is a single text here. */
 const texts: Readonly<Record<string, string>> = {
-  "runs-on": "Write the name of one Runtime.",
-  shell: "Write bash, sh, python or node.",
+  "runs-on": "Specify the name of one Runtime.",
+  shell: "Use bash, sh, python or node.",
 };
 
 function typeInWords(message: string, scalar: Scalar | undefined): WrongType | undefined {
@@ -50,14 +56,14 @@ function typeInWords(message: string, scalar: Scalar | undefined): WrongType | u
   if (wanted === "string" && isQuotable(scalar?.value)) return notText(scalar?.value, scalar?.source);
   const field = path.split(".").at(-1) ?? "";
   const advice = wanted === "array" ? lists[field] : wanted === "string" ? (texts[field] ?? quoted) : undefined;
-  const text = `must be ${types[wanted]}, and is ${types[found] ?? found}`;
+  const text = `must be ${types[wanted]}, but is ${types[found] ?? found}`;
   return advice === undefined ? { message: text } : { message: text, advice };
 }
 
 /** What is a text as soon as quotes stand around it. */
 const isQuotable = (value: unknown): boolean => typeof value === "number" || typeof value === "boolean";
 
-const quoted = "Write a text; put quotes around numbers, true and false.";
+const quoted = "Use a string. Put numbers, true and false in quotes.";
 
 /**
  * The message of the API server about a text that does not match its pattern, with words for the pattern where there are some.

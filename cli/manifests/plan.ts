@@ -43,8 +43,8 @@ export function orderedPlan(manifests: readonly Manifest[], asked: readonly stri
       asking.map(({ file, at }) => ({
         file,
         ...at("kind"),
-        message: "a WorkflowAction is nothing to run: it asks something of a WorkflowRun that is there",
-        advice: "Create it with kubectl, or use krt workflow stop, resume and so on.",
+        message: "a WorkflowAction cannot be run, because it only acts on an existing WorkflowRun",
+        advice: "Create it with kubectl, or use a command such as `krt workflow stop` or `krt workflow resume`.",
       })),
     );
   }
@@ -77,8 +77,8 @@ function named(name: string, held: readonly Manifest[]): Manifest {
   const found = held.find(({ object }) => object.metadata.name === name);
   if (found !== undefined) return found;
   const names = held.map(({ object }) => object.metadata.name);
-  const there = names.length === 0 ? "They hold no Workflow at all." : `They hold ${names.join(", ")}.`;
-  throw new CliError(`the files have no Workflow ${name}`, { advice: suggestion(name, names) ?? there });
+  const there = names.length === 0 ? "The files contain no Workflows." : `Available Workflows: ${names.join(", ")}.`;
+  throw new CliError(`Workflow "${name}" not found in the files`, { advice: suggestion(name, names) ?? there });
 }
 
 function toExecution(manifest: Manifest): Execution {
@@ -96,8 +96,8 @@ function startOf(manifest: Manifest): Execution {
 
 function nothingToRun(manifests: readonly Manifest[]): CliError {
   const held =
-    manifests.length === 0 ? "the files are empty" : `the files hold only ${manifests.map(nameOf).join(", ")}`;
+    manifests.length === 0 ? "the files are empty" : `the files contain only ${manifests.map(nameOf).join(", ")}`;
   return new CliError(`there is nothing to run: ${held}`, {
-    advice: "Name a file with a Workflow, a WorkflowRun or a Run, too.",
+    advice: "Include a file that contains a Workflow, a WorkflowRun or a Run.",
   });
 }

@@ -108,8 +108,8 @@ async function readPath(path: string, files: InputFiles): Promise<[file: string,
     if (names === undefined) return [[path, decode(path, await files.read(path))]];
     const found = names.filter((name) => manifestName.test(name)).sort();
     if (found.length === 0) {
-      throw new CliError(`there is no manifest in directory ${path}`, {
-        advice: "Names of manifests end with .yaml, .yml or .json; directories inside it are not read.",
+      throw new CliError(`no manifests found in directory ${path}`, {
+        advice: "Manifest file names must end in .yaml, .yml or .json. Subdirectories are not searched.",
       });
     }
     const directory = path.replace(/\/+$/, "");
@@ -127,19 +127,22 @@ async function readPath(path: string, files: InputFiles): Promise<[file: string,
 function decode(name: string, bytes: Uint8Array): string {
   const text = decodeText(bytes);
   if (text !== undefined) return text;
-  throw new CliError(`${name} is not text in UTF-8, nor in UTF-16 with its mark`, { advice: "Save it as UTF-8." });
+  throw new CliError(`${name} is not valid UTF-8, or UTF-16 with a byte order mark`, { advice: "Save it as UTF-8." });
 }
 
 function unreadable(path: string, error: unknown): CliError {
   const { code } = error as { code?: string };
   switch (code) {
     case "ENOENT":
-      return new CliError(`there is no file ${path}`, { advice: "Check the path; `-` reads standard input." });
+      return new CliError(`file "${path}" not found`, { advice: "Check the path, or use `-` to read standard input." });
     case "EACCES":
-      return new CliError(`${path} may not be read`, { advice: "Check the permissions of the file.", cause: error });
+      return new CliError(`cannot read ${path}: permission denied`, {
+        advice: "Check the permissions of the file.",
+        cause: error,
+      });
     default: {
       const why = errorMessage(error);
-      return new CliError(`${path} cannot be read: ${why}`, { cause: error });
+      return new CliError(`cannot read ${path}: ${why}`, { cause: error });
     }
   }
 }

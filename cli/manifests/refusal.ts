@@ -42,7 +42,7 @@ export function refusalProblems(manifest: Manifest, error: unknown): Problem[] {
   if (!(error instanceof StatusError)) throw error;
   if (error.reason === "AlreadyExists") {
     return [
-      problem("metadata.name", "there is one of that name already", "Choose another name, or write generateName."),
+      problem("metadata.name", "an object with this name already exists", "Choose another name, or use generateName."),
     ];
   }
   const causes = (error.status.details?.causes ?? []).filter(({ message }) => !message?.includes(unchecked));
@@ -56,7 +56,7 @@ export function refusalProblems(manifest: Manifest, error: unknown): Problem[] {
   const unknown = error.code === 400 ? [...error.message.matchAll(unknownField)].map(([, path = ""]) => path) : [];
   if (unknown.length === 0) return [problem("metadata.name", error.message)];
   return unknown.map((path) => {
-    const { message = "there is no such field", advice = fieldAdvice(manifest, path) } =
+    const { message = "unknown field", advice = fieldAdvice(manifest, path) } =
       findGoField(manifest.resource.kind, segmentsOf(path)) ?? {};
     return problem(path, `${path}: ${message}`, advice);
   });
@@ -77,7 +77,7 @@ function fieldAdvice({ resource, object }: Manifest, path: string): string | und
   const names = Object.keys((schema as { properties?: object } | undefined)?.properties ?? {});
   if (names.length === 0) return undefined;
   const free = names.filter((name) => !Object.hasOwn(Object(value), name));
-  return suggestion(last, free) ?? `There are ${names.join(", ")}.`;
+  return suggestion(last, free) ?? `Valid fields: ${names.join(", ")}.`;
 }
 
 /** Members and indexes of a path; keys with dots do not matter here, since the schema has no such fields. */

@@ -6,10 +6,10 @@ export interface WrongType {
 
 /** Kinds of values as people call them. */
 export function nameOfType(value: unknown): string {
-  if (value === null || value === undefined) return "nothing";
+  if (value === null || value === undefined) return "empty";
   if (Array.isArray(value)) return "a list";
   if (typeof value === "object") return "a map";
-  return typeof value === "string" ? "a text" : typeof value === "number" ? "a number" : "true or false";
+  return typeof value === "string" ? "a string" : typeof value === "number" ? "a number" : "a boolean";
 }
 
 /**
@@ -19,11 +19,11 @@ export function nameOfType(value: unknown): string {
  */
 export function notText(value: unknown, written: string | undefined): WrongType {
   if (typeof value !== "number" && typeof value !== "boolean") {
-    return { message: `must be a text, and is ${nameOfType(value)}` };
+    return { message: `must be a string, but is ${nameOfType(value)}` };
   }
   const read = String(value);
   const word = written ?? read;
   const found = word === read ? `is ${typeof value === "number" ? "the number " : ""}${read}` : undefined;
-  const advice = `Put quotes around it: ${JSON.stringify(word)}.`;
-  return { message: `must be a text, and ${found ?? `without quotes YAML reads ${word} as ${read}`}`, advice };
+  const advice = `Put the value in quotes: ${JSON.stringify(word)}.`;
+  return { message: `must be a string, but ${found ?? `without quotes YAML reads ${word} as ${read}`}`, advice };
 }

@@ -51,7 +51,8 @@ export class HttpSessions {
     if (this.#clients.size >= maxClients) {
       // The protocol allows a client to leave without notice.
       const [idle] = this.#clients.entries().find(([, { requests }]) => requests === 0) ?? [];
-      if (idle === undefined) return errorResponse(503, `the limit of ${maxClients} connected clients is reached`);
+      if (idle === undefined)
+        return errorResponse(503, `the limit of ${maxClients} connected clients has been reached`);
       await this.#close(idle);
     }
     const created = createServer();

@@ -56,7 +56,7 @@ export class NamedSandboxes {
   #add(name: string): Entry {
     if (this.#entries.size >= maxNamedSandboxes) {
       throw new Error(
-        `cannot open the sandbox "${name}": the limit of ${maxNamedSandboxes} named sandboxes is reached. ` +
+        `cannot open the sandbox "${name}": the limit of ${maxNamedSandboxes} named sandboxes has been reached. ` +
           "Close one with DELETE /mcp/NAME.",
       );
     }

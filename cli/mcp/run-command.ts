@@ -5,9 +5,9 @@ import type { Sandbox } from "#sdk/sessions/sandbox.ts";
 
 export const commandArguments = z.object({
   command: z.string().min(1),
-  directory: z.string().optional().describe("where to run the command; relative to the directory of the sandbox"),
-  input: z.string().optional().describe("standard input"),
-  timeoutSeconds: z.number().positive().max(86_400).optional().describe("default: 300"),
+  directory: z.string().optional().describe("working directory, relative to the sandbox directory"),
+  input: z.string().optional().describe("text to pass to the command on standard input"),
+  timeoutSeconds: z.number().positive().max(86_400).optional().describe("time limit in seconds (default: 300)"),
 });
 
 export interface ToolText {
@@ -61,5 +61,5 @@ function shorten(text: string): string {
   if (text.length <= maxOutputLength) return text;
   const half = maxOutputLength / 2;
   // A cut can split a surrogate pair, and strict JSON parsers reject half of one.
-  return `${text.slice(0, half)}\n... ${text.length - maxOutputLength} characters left out ...\n${text.slice(-half)}`.toWellFormed();
+  return `${text.slice(0, half)}\n... ${text.length - maxOutputLength} characters omitted ...\n${text.slice(-half)}`.toWellFormed();
 }

@@ -30,7 +30,7 @@ export class Sandbox {
    * @param onWaiting called if this call opens the session, and the session has to wait
    */
   async use<T>(work: (session: Session) => Promise<T>, onWaiting: OnWaiting = () => {}): Promise<T> {
-    if (this.#isClosed) throw new Error("the client has left");
+    if (this.#isClosed) throw new Error("the client has disconnected");
     this.#session ??= this.#openSession(onWaiting);
     const used = this.#session;
     let session: Session | undefined;
@@ -48,7 +48,7 @@ export class Sandbox {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#opening?.abort(new Error("the client has left"));
+    this.#opening?.abort(new Error("the client has disconnected"));
     const session = await this.#session?.catch(() => undefined);
     await session?.close();
   }

@@ -20,7 +20,8 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
   const server = new McpServer(
     { name: "kruntimes", version },
     {
-      instructions: "A sandbox with a shell. Files stay between commands, and are deleted when the sandbox is closed.",
+      instructions:
+        "A sandbox with a shell. Files persist between commands, and are deleted when the sandbox is closed.",
     },
   );
 
@@ -41,7 +42,7 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
     }
   }
 
-  const path = z.string().describe("relative to the directory of the sandbox");
+  const path = z.string().describe("path relative to the sandbox directory");
   server.registerTool(
     "run_command",
     {
@@ -61,11 +62,11 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
     "write_file",
     {
       title: "Write a file",
-      description: "Writes a text file, with its directories.",
+      description: "Writes a text file, and creates any missing parent directories.",
       inputSchema: z.object({
         path,
         content: z.string(),
-        append: z.boolean().optional().describe("add it to what is there"),
+        append: z.boolean().optional().describe("append to the file instead of replacing it"),
       }),
     },
     async ({ path: file, content, append = false }, context) => {

@@ -25,7 +25,10 @@ export function describeRun(run: Run, events: readonly Event[], now: number): st
       ["Workspace", spec.workspace?.name],
       ["Timeout", spec.timeout],
       ["Retries", policy === undefined ? undefined : `${(policy.maxAttempts ?? 1) - 1}`],
-      ["Cancelled", spec.termination === undefined ? undefined : (spec.termination.message ?? "asked to end")],
+      [
+        "Cancelled",
+        spec.termination === undefined ? undefined : (spec.termination.message ?? "cancellation requested"),
+      ],
       ["Phase", status?.phase],
       ["Reason", status?.reason],
       ["Message", status?.message === undefined ? undefined : status.message.split("\n").map(printable).join("\n")],

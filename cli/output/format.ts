@@ -18,7 +18,7 @@ export type Format =
 const names = ["json", "yaml", "wide", "name", "jsonpath=..."];
 
 /** What `-o` takes, for the help. */
-export const formatHelp = "json, yaml, wide, name or jsonpath=TEMPLATE (default: a table)";
+export const formatHelp = "output format: json, yaml, wide, name or jsonpath=TEMPLATE (default: a table)";
 
 /**
  * Reads the value of `-o`.
@@ -29,8 +29,8 @@ export function parseFormat(text: string | undefined): Format {
   if (text === "wide") return { as: "table", wide: true };
   if (text === "json" || text === "yaml" || text === "name") return { as: text };
   if (text.startsWith("jsonpath=")) return { as: "jsonpath", text: compileTemplate(text.slice("jsonpath=".length)) };
-  throw new CliError(`there is no output format ${text}`, {
-    advice: suggestion(text, names) ?? `Write -o with one of ${names.join(", ")}.`,
+  throw new CliError(`unknown output format "${text}"`, {
+    advice: suggestion(text, names) ?? `Valid formats: ${names.join(", ")}.`,
   });
 }
 

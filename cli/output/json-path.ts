@@ -13,7 +13,8 @@ type Part = (root: unknown) => string;
 export function compileTemplate(template: string): Part {
   const text = template.includes("{") ? template : `{${template}}`;
   const tokens = [...text.matchAll(/\{((?:"(?:[^"\\]|\\.)*"|'[^']*'|[^{}"'])*)\}|([^{]+)/gs)];
-  if (tokens.reduce((sum, [whole]) => sum + whole.length, 0) !== text.length) throw unreadable(template, "a brace");
+  if (tokens.reduce((sum, [whole]) => sum + whole.length, 0) !== text.length)
+    throw unreadable(template, "an unmatched brace");
   const queue = tokens.map(([, expression, literal]) => ({ expression: expression?.trim(), literal }));
   const parts = partsUntilEnd(queue, template, false);
   return (root) => parts.map((part) => part(root)).join("");
@@ -56,8 +57,9 @@ function partsUntilEnd(queue: Token[], template: string, inRange: boolean): Part
 export const compilePath = (path: string) => compileJsonPath(path, unreadable);
 
 const unreadable = (path: string, part: string) =>
-  new CliError(`jsonpath ${path} cannot be read at ${part}`, {
-    advice: "Write e.g. -o jsonpath='{.status.phase}' or '{range .items[*]}{.metadata.name}{\"\\n\"}{end}'.",
+  new CliError(`cannot parse jsonpath ${path} at ${part}`, {
+    advice:
+      "Use a template such as -o jsonpath='{.status.phase}' or '{range .items[*]}{.metadata.name}{\"\\n\"}{end}'.",
   });
 
 const shown = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));

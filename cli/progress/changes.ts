@@ -32,7 +32,7 @@ export function changeLines(before: View | undefined, after: View): string[] {
 const waitKey = ({ label, reason }: Wait) => `${label}\n${reason}`;
 
 export function waitLine({ label, reason, text }: Wait): string {
-  return `${label} waits: ${reason}: ${printable(text)}`;
+  return `${label} is waiting: ${reason}: ${printable(text)}`;
 }
 
 function factsOf(view: View): Map<string, Fact> {

@@ -14,7 +14,7 @@ export class CopyReport {
 
   /** Reports an entry of a kind that `cp` does not copy. The command still succeeds. */
   skip(path: string, reason: string): void {
-    this.#write(`krt: ${printable(`${path} is left out: ${reason}`)}\n`);
+    this.#write(`krt: ${printable(`skipped ${path}: ${reason}`)}\n`);
   }
 
   /** Reports an entry that should have been copied. The command fails at the end. */
@@ -36,7 +36,7 @@ export class CopyReport {
   /** @throws CliError if an entry failed */
   finish(): void {
     if (this.#failures === 0) return;
-    throw new CliError(`the copy is not complete: ${this.#failures} of the entries above could not be copied`, {
+    throw new CliError(`the copy is incomplete: ${this.#failures} of the entries above could not be copied`, {
       advice: "Everything else was copied. Fix those entries and copy them again.",
       exitCode: exitCodes.failed,
     });

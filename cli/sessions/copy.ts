@@ -25,8 +25,8 @@ export function parseCopy(from: string, to: string) {
   const [source, target] = [parseEnd(from), parseEnd(to)];
   const name = source.session ?? target.session;
   if (name === undefined || (source.session !== undefined && target.session !== undefined)) {
-    throw new CliError("one side is a session, the other one is this machine", {
-      advice: "Write krt session cp FILE NAME:PATH, or krt session cp NAME:PATH FILE.",
+    throw new CliError("exactly one of FROM and TO must be a path in a session", {
+      advice: "Use `krt session cp FILE NAME:PATH` or `krt session cp NAME:PATH FILE`.",
     });
   }
   return { name, source: source.path, target: target.path, upload: source.session === undefined };
@@ -44,7 +44,7 @@ export async function copy(
     await (isUpload ? upload : download)({ files, session, report }, source, target);
   } catch (error) {
     if (!isLocalError(error)) throw error;
-    throw new CliError(`the copy is not complete: ${error.message}`, {
+    throw new CliError(`the copy is incomplete: ${error.message}`, {
       advice: "Check that path on this machine.",
       cause: error,
     });
@@ -67,10 +67,10 @@ const isOpenPipe = (path: string): boolean => /^\/(dev\/stdin|(dev|proc\/self)\/
 async function upload(context: CopyContext, from: string, to: string): Promise<void> {
   const { files, session } = context;
   const kind = await files.kind(from);
-  if (kind === undefined) throw new CliError(`there is no file ${from}`, { advice: "Check the path." });
+  if (kind === undefined) throw new CliError(`file "${from}" not found`, { advice: "Check the path." });
   if (kind === "Other" && !isOpenPipe(from)) {
     throw new CliError(`${from} cannot be copied: ${special}`, {
-      advice: "To send what it produces, use krt session exec -i NAME 'cat > FILE'.",
+      advice: "To copy its output, use krt session exec -i NAME 'cat > FILE'.",
     });
   }
   const isInto = to.endsWith("/") || (await remoteKind(session, to)) === "Directory";
@@ -112,7 +112,7 @@ async function uploadDirectory(
 async function download(context: CopyContext, from: string, to: string): Promise<void> {
   const { files, session } = context;
   const kind = await remoteKind(session, from);
-  if (kind === undefined) throw new CliError(`there is no file ${from} in the session`, { advice: "Check the path." });
+  if (kind === undefined) throw new CliError(`file "${from}" not found in the session`, { advice: "Check the path." });
   const isInto = to.endsWith("/") || to.endsWith(sep) || (await files.kind(to)) === "Directory";
   const name = posix.basename(from);
   const keepsName = isInto && name !== "." && name !== ".." && !/^~\/*$/.test(from);

@@ -9,13 +9,13 @@ import { CliError } from "../errors.ts";
  * @throws CliError for a flag that is not known, or without a command
  */
 export function commandIn(given: readonly string[], exec: Command): string | readonly string[] {
-  const advice = "Write krt session exec NAME [FLAGS] -- COMMAND.";
+  const advice = "Usage: krt session exec NAME [FLAGS] -- COMMAND";
   const dashes = given[0]?.startsWith("-") ? [...given, "--"].indexOf("--") : -1;
   const { unknown, operands } = exec.parseOptions(given.slice(0, Math.max(0, dashes)));
   const [stray] = [...unknown, ...operands];
-  if (stray !== undefined) throw new CliError(`${stray} is no flag of session exec`, { advice });
+  if (stray !== undefined) throw new CliError(`"${stray}" is not a flag of session exec`, { advice });
   const [first, ...more] = given.slice(dashes + 1);
-  if (first === undefined) throw new CliError("there is no command", { advice });
+  if (first === undefined) throw new CliError("no command specified", { advice });
   return more.length === 0 ? first : [first, ...more];
 }
 

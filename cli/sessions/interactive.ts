@@ -10,8 +10,8 @@ export const terminalSize = ({ out }: Pick<Environment, "out">) => ({ columns: o
 /** @throws CliError where there is no terminal to type on */
 export function requireTerminal({ input, out, invokedAs }: Environment): void {
   if (input.isTerminal && out.isTerminal) return;
-  throw new CliError("a shell needs a terminal", {
-    advice: `${invokedAs} session exec NAME -- COMMAND runs a command without one.`,
+  throw new CliError("an interactive shell requires a terminal", {
+    advice: `To run a command without a terminal, use \`${invokedAs} session exec NAME -- COMMAND\`.`,
   });
 }
 

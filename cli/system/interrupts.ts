@@ -67,7 +67,7 @@ export function watchInterrupts(): Interrupts {
     stream.on("error", (error: NodeJS.ErrnoException) => {
       if (!readerGone.has(error.code)) throw error;
       // Every further write fails too.
-      if (count === 0) interrupt("nobody reads the output");
+      if (count === 0) interrupt("the output stream was closed");
     });
   }
   return {

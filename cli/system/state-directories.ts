@@ -17,8 +17,8 @@ export const systemStateDirectories: StateDirectories = {
         return await mkdtemp(prefix);
       } catch (error) {
         const why = errorMessage(error);
-        throw new CliError(`no temporary directory can be made: ${why}`, {
-          advice: "Set TMPDIR to a directory that you may write to.",
+        throw new CliError(`cannot create a temporary directory: ${why}`, {
+          advice: "Set TMPDIR to a writable directory.",
           exitCode: exitCodes.platform,
           cause: error,
         });
