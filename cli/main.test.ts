@@ -42,11 +42,11 @@ test("help of a command has examples", async () => {
 const mistakes: Record<string, { argv: string[]; want: string[] }> = {
   "a command that is misspelt": {
     argv: ["locl"],
-    want: ["krt: there is no command locl", "     Did you mean local?"],
+    want: ['krt: unknown command "locl"', "     Did you mean local?"],
   },
   "a subcommand that is misspelt": {
     argv: ["local", "rn", "x"],
-    want: ["krt: there is no command local rn", "     Did you mean run?"],
+    want: ['krt: unknown command "local rn"', "     Did you mean run?"],
   },
   "an option that is misspelt": {
     argv: ["local", "run", "x", "--folow"],
@@ -59,40 +59,40 @@ const mistakes: Record<string, { argv: string[]; want: string[] }> = {
   "a timeout that is no duration": {
     argv: ["local", "run", "x", "--timeout", "soon"],
     want: [
-      "krt: option '--timeout <duration>' argument 'soon' is invalid. Write a duration such as 90s, 5m or 1h.",
+      "krt: option '--timeout <duration>' argument 'soon' is invalid. Use a duration such as 90s, 5m or 1h.",
       "     See krt local run --help.",
     ],
   },
   "a timeout of nothing": {
     argv: ["local", "run", "x", "--timeout", "0s"],
     want: [
-      "krt: option '--timeout <duration>' argument '0s' is invalid. Write a duration such as 90s, 5m or 1h.",
+      "krt: option '--timeout <duration>' argument '0s' is invalid. Use a duration such as 90s, 5m or 1h.",
       "     See krt local run --help.",
     ],
   },
   "a file that is not there": {
     argv: ["local", "run", "nowhere.yaml"],
-    want: ["krt: there is no file nowhere.yaml", "     Check the path; `-` reads standard input."],
+    want: ['krt: file "nowhere.yaml" not found', "     Check the path, or use `-` to read standard input."],
   },
   "a manifest with a mistake": {
     argv: ["local", "run", "bad.yaml"],
     want: [
-      "bad.yaml:1:1: apiVersion is missing. Write e.g. apiVersion: kruntimes.io/v1alpha1.",
+      "bad.yaml:1:1: apiVersion is missing. Specify the API version, e.g. apiVersion: kruntimes.io/v1alpha1.",
       "krt: 1 problem in the manifests; nothing was run",
     ],
   },
   "a Runtime that is missing": {
     argv: ["local", "run", "workflow.yaml"],
     want: [
-      "workflow.yaml:7:7: Runtime bash is in none of the files. They hold no Runtime at all; name the file that has it, too.",
+      "workflow.yaml:7:7: Runtime bash is not defined in the files. The files define no Runtimes. Include the file that defines bash.",
       "krt: 1 problem in the manifests; nothing was run",
     ],
   },
   "nothing to run": {
     argv: ["local", "run", "runtime.yaml"],
     want: [
-      "krt: there is nothing to run: the files hold only Runtime bash",
-      "     Name a file with a Workflow, a WorkflowRun or a Run, too.",
+      "krt: there is nothing to run: the files contain only Runtime bash",
+      "     Include a file that contains a Workflow, a WorkflowRun or a Run.",
     ],
   },
 };
@@ -110,7 +110,7 @@ test("without a command the help is shown, as an answer to a mistake", async () 
 test("a fault of ours is not taken for a mistake of the user", async () => {
   const { code, err } = await krt("local", "run", "runtime.yaml", "workflow.yaml");
   expect(code).toBe(exitCodes.platform);
-  expect(err[0]).toBe("krt: this is a fault of krt, not of your files: Error: no cluster may be started here");
+  expect(err[0]).toBe("krt: internal error in krt; please report it: Error: no cluster may be started here");
 });
 
 test("Ctrl-C while a command waits is no fault of krt", async () => {

@@ -8,7 +8,7 @@ const failed = (args: string[]) => {
 };
 
 test("a line for a shell that was taken for a program is shown with its shell", () => {
-  expect(failed(["a | b"])).toContain("write bash -c 'a | b' behind");
+  expect(failed(["a | b"])).toContain("bash -c 'a | b' after");
   expect(failed(["echo 'hi'"])).toContain(String.raw`bash -c 'echo '\''hi'\'''`);
 });
 

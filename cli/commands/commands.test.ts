@@ -47,87 +47,87 @@ test("logs takes its API server, and whom it trusts, from the kubeconfig alone: 
 const mistakes: Record<string, { argv: string[]; want: string }> = {
   "nothing to run": {
     argv: ["run"],
-    want: "krt: there is nothing to run\n     Write a command behind --, or a script with --file.\n",
+    want: "krt: no command or script specified\n     Specify a command after --, or a script with --file.\n",
   },
   "an empty script": {
     argv: ["run", "--file", "empty.sh"],
-    want: "krt: empty.sh is empty\n     Write a script into it.\n",
+    want: "krt: empty.sh is empty\n     Provide a script with at least one command.\n",
   },
   "a script that is not there": {
     argv: ["run", "--file", "no.sh"],
-    want: "krt: there is no file no.sh\n     Check the path; `-` reads standard input.\n",
+    want: 'krt: file "no.sh" not found\n     Check the path, or use `-` to read standard input.\n',
   },
   "a variable without a value": {
     argv: ["run", "--env", "A", "--", "x"],
-    want: "krt: option '--env <name=value>' argument 'A' is invalid. Write KEY=VALUE.\n     See krt run --help.\n",
+    want: "krt: option '--env <name=value>' argument 'A' is invalid. Use the format KEY=VALUE.\n     See krt run --help.\n",
   },
   "retries that are no number": {
     argv: ["run", "--retries", "-1", "--", "x"],
-    want: "krt: option '--retries <number>' argument '-1' is invalid. Write a whole number from 0 on.\n     See krt run --help.\n",
+    want: "krt: option '--retries <number>' argument '-1' is invalid. Use a whole number of at least 0.\n     See krt run --help.\n",
   },
   "more of the newest lines than the log service has": {
     argv: ["logs", "x", "--tail", "501"],
-    want: "krt: option '--tail <lines>' argument '501' is invalid. Write a whole number from 1 to 500.\n     See krt logs --help.\n",
+    want: "krt: option '--tail <lines>' argument '501' is invalid. Use a whole number from 1 to 500.\n     See krt logs --help.\n",
   },
   "a phase that is misspelt": {
     argv: ["list", "--phase", "Runing"],
-    want: "krt: there is no phase Runing\n     Did you mean Running?\n",
+    want: 'krt: unknown phase "Runing"\n     Did you mean Running?\n',
   },
   "a format that is misspelt": {
     argv: ["get", "x", "-o", "yml"],
-    want: "krt: there is no output format yml\n     Did you mean yaml?\n",
+    want: 'krt: unknown output format "yml"\n     Did you mean yaml?\n',
   },
   "a reason that is misspelt": {
     argv: ["explain", "NoReadyPod"],
-    want: "krt: there is no reason NoReadyPod\n     Did you mean NoReadyPods?\n",
+    want: 'krt: unknown reason "NoReadyPod"\n     Did you mean NoReadyPods?\n',
   },
   "a shell that has no completion": {
     argv: ["completion", "fihs"],
-    want: "krt: there is no completion for fihs\n     Did you mean fish?\n",
+    want: 'krt: completion is not supported for the shell "fihs"\n     Did you mean fish?\n',
   },
   "a Runtime that krt does not bring": {
     argv: ["local", "up", "--runtimes", "bahs"],
-    want: "krt: krt brings no Runtime bahs\n     Did you mean bash?\n",
+    want: 'krt: unknown built-in Runtime "bahs"\n     Did you mean bash?\n',
   },
   "a variable that has two values": {
     argv: ["run", "--env", "A=1", "--env", "A=2", "--", "x"],
-    want: "krt: option '--env <name=value>' argument 'A=2' is invalid. A has a value already; give it once.\n     See krt run --help.\n",
+    want: "krt: option '--env <name=value>' argument 'A=2' is invalid. A is set more than once.\n     See krt run --help.\n",
   },
   "a command of workflows that stands elsewhere": {
     argv: ["workflow", "logs", "ci-x7k2p"],
-    want: "krt: there is no command workflow logs\n     Write krt logs workflowrun/NAME.\n",
+    want: 'krt: unknown command "workflow logs"\n     Use `krt logs workflowrun/NAME`.\n',
   },
   "a command of workflows by the name that GitHub's has": {
     argv: ["workflow", "rerun", "ci-x7k2p"],
-    want: "krt: there is no command workflow rerun\n     Write krt workflow retry NAME.\n",
+    want: 'krt: unknown command "workflow rerun"\n     Use `krt workflow retry NAME`.\n',
   },
   "the same without workflow before it": {
     argv: ["validate", "ci.yaml"],
-    want: "krt: there is no command validate\n     Write krt workflow lint FILE.\n",
+    want: 'krt: unknown command "validate"\n     Use `krt workflow lint FILE`.\n',
   },
   "a command of workflows that is misspelt": {
     argv: ["workflow", "resum", "ci-x7k2p"],
-    want: "krt: there is no command workflow resum\n     Did you mean resume?\n",
+    want: 'krt: unknown command "workflow resum"\n     Did you mean resume?\n',
   },
   "a command of workflows that is like no other": {
     argv: ["workflow", "frobnicate"],
-    want: "krt: there is no command workflow frobnicate\n     See krt workflow --help.\n",
+    want: 'krt: unknown command "workflow frobnicate"\n     See krt workflow --help.\n',
   },
   "a command that is misspelt": {
     argv: ["descrbe"],
-    want: "krt: there is no command descrbe\n     Did you mean describe?\n",
+    want: 'krt: unknown command "descrbe"\n     Did you mean describe?\n',
   },
   "a list that is to be watched": {
     argv: ["list", "-w"],
-    want: "krt: krt list shows what is there now\n     Write kubectl get runs --watch, or krt logs -f NAME for one of them.\n",
+    want: "krt: krt list does not support --watch\n     Use `kubectl get runs --watch`, or follow one Run with `krt logs -f NAME`.\n",
   },
   "a command of kubectl": {
     argv: ["apply", "-f", "x.yaml"],
-    want: "krt: there is no command apply\n     Write kubectl apply -f FILE; krt workflow run -f FILE runs what a file holds.\n",
+    want: 'krt: unknown command "apply"\n     Use `kubectl apply -f FILE`. To run the workflow in a file, use `krt workflow run -f FILE`.\n',
   },
   "a command that stands below workflow": {
     argv: ["resume", "ci-x7k2p"],
-    want: "krt: there is no command resume\n     Write krt workflow resume NAME; a Run has krt cancel NAME.\n",
+    want: 'krt: unknown command "resume"\n     Use `krt workflow resume NAME`. To cancel a Run, use `krt cancel NAME`.\n',
   },
 };
 

@@ -25,5 +25,5 @@ test("a phase that does not exist", () => {
   expect(() => runFieldSelector({ phase: "Faild" })).toThrow(
     expect.objectContaining({ advice: "Did you mean Failed?" }),
   );
-  expect(() => runFieldSelector({ phase: "" })).toThrow("there is no phase");
+  expect(() => runFieldSelector({ phase: "" })).toThrow("unknown phase");
 });

@@ -46,7 +46,7 @@ async function findings(change: typeof sound): Promise<string[]> {
 
 test.each<[typeof sound, string[]]>([
   [{}, []],
-  [{ "/version": { gitVersion: "v1.31.2", minor: "31+" } }, ["BROKEN versions: Kubernetes is v1.31.2"]],
+  [{ "/version": { gitVersion: "v1.31.2", minor: "31+" } }, ["BROKEN versions: Kubernetes v1.31.2 is too old"]],
   [{ "/deployments": installed("0.9.0") }, ["warning versions: Kubernetes v1.34.4, kruntimes 0.9.0, krt 1.0.0"]],
   [
     {
@@ -56,7 +56,7 @@ test.each<[typeof sound, string[]]>([
           .map((kind) => ({ kind })),
       },
     },
-    ["BROKEN kinds: the cluster does not know Action"],
+    ["BROKEN kinds: the cluster is missing these resource types: Action"],
   ],
   [
     { "logs.kruntimes.io": service("False") },
@@ -64,7 +64,7 @@ test.each<[typeof sound, string[]]>([
   ],
   [
     { "sessions.kruntimes.io": undefined },
-    ["warning APIServices: there is no v1alpha1.sessions.kruntimes.io, so krt has no sessions"],
+    ["warning APIServices: v1alpha1.sessions.kruntimes.io is not registered, so krt cannot access sessions"],
   ],
   [{ "/leases": lease(30_000) }, ["warning clocks: node n1 is 30 s ahead of this machine"]],
   [{ "/leases": lease(-60_000) }, ["warning clocks: node n1 is 60 s behind this machine, or down"]],

@@ -32,7 +32,7 @@ test("texts of the command line become what the Workflow declares, and defaults 
 
 test("what does not fit is told at once", () => {
   expect(saidBy(() => typedInputs(release, { versoin: "1", count: "many", level: "middle" }))).toEqual([
-    "krt: the inputs do not fit Workflow release",
+    "krt: invalid inputs for Workflow release",
     '     versoin: Workflow release has no input "versoin". Its inputs: version, count, dry and level.',
     '     version: Workflow release must get input "version". Give it a value.',
     '     count: "many" is no number. Write a number, e.g. 3 or 1.5.',
@@ -64,7 +64,7 @@ metadata: { uid: "uid",name: one}
 spec: {jobs: {a: {runs-on: bash, steps: [{name: s, run: x}]}}}
 `;
   expect(saidBy(() => withInputs(planOf(manifestsOf(joined(runtime, inline))), { count: "2" }))).toEqual([
-    "krt: --set is for Workflows, and the files run none",
-    "     Name a file with the Workflow, or write the values into the file.",
+    "krt: --set applies only to Workflows, but the files do not run a Workflow",
+    "     Include the file that defines the Workflow, or set the values in the manifest.",
   ]);
 });

@@ -35,20 +35,20 @@ const habits: Record<string, [place: Parameters<typeof saidOf>[0], said: RegExp]
   "permissions of a job": [{ job: "permissions: write-all" }, /build\.permissions: not supported/],
   "labels of runners": [
     { job: "runs-on: [self-hosted, linux]" },
-    /build\.runs-on: must be a text, and is a list\. Write the name of one Runtime/,
+    /build\.runs-on: must be a string, but is a list\. Specify the name of one Runtime/,
   ],
-  "a group of runners": [{ job: "runs-on: {group: x}" }, /build\.runs-on\.group: there is no such field/],
+  "a group of runners": [{ job: "runs-on: {group: x}" }, /build\.runs-on\.group: unknown field/],
   environment: [{ job: "environment: production" }, /build\.environment: not supported\. .*suspend/],
   snapshot: [{ job: "snapshot: x" }, /build\.snapshot: not supported/],
   "secrets: inherit": [{ job: "uses: other\nsecrets: inherit" }, /build\.secrets: not supported\. .*all secrets/],
   "fail_fast in another spelling": [
     { job: "strategy: {fail_fast: true, matrix: {a: [1]}}" },
-    /strategy\.fail_fast: there is no such field\. Did you mean fail-fast\?/,
+    /strategy\.fail_fast: unknown field\. Did you mean fail-fast\?/,
   ],
-  runsOn: [{ job: "runsOn: bash" }, /build\.runsOn: there is no such field/],
+  runsOn: [{ job: "runsOn: bash" }, /build\.runsOn: unknown field/],
   continue_on_error: [
     { step: "continue_on_error: true" },
-    /continue_on_error: there is no such field\. Did you mean continue-on-error\?/,
+    /continue_on_error: unknown field\. Did you mean continue-on-error\?/,
   ],
   "a context of GitHub": [
     { step: "env: {SHA: '${{ github.sha }}'}" },

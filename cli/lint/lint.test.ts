@@ -16,14 +16,14 @@ test("a file that is in order", async () => {
   expect(await lint({ "ci.yaml": joined(runtime, workflow) })).toEqual({
     code: 0,
     out: "",
-    err: "2 objects: nothing to complain about\n",
+    err: "2 objects: no problems found\n",
   });
 });
 
 const cases: Record<string, { text: string; want: string }> = {
   "a field that is misspelt": {
     text: joined(runtime, workflow.replace("runs-on", "run-on")),
-    want: `ci.yaml:13:7: Workflow ci: spec.jobs.build.run-on: there is no such field. Did you mean runs-on?
+    want: `ci.yaml:13:7: Workflow ci: spec.jobs.build.run-on: unknown field. Did you mean runs-on?
           run-on: bash
           ^
 `,
@@ -115,7 +115,7 @@ test("names that are in none of the files are warnings: a cluster may have them"
   const { code, out, err } = await lint({ "ci.yaml": workflow });
   expect(
     out,
-  ).toBe(`ci.yaml:7:7: warning: Runtime bash is in none of the files. They hold no Runtime at all; name the file that has it, too.
+  ).toBe(`ci.yaml:7:7: warning: Runtime bash is not defined in the files. The files define no Runtimes. Include the file that defines bash.
           runs-on: bash
           ^
 `);
@@ -161,7 +161,7 @@ test("data for programs", async () => {
         file: "ci.yaml",
         line: 15,
         column: 24,
-        message: "Workflow ci: spec.jobs.build.steps[0].rnu: there is no such field",
+        message: "Workflow ci: spec.jobs.build.steps[0].rnu: unknown field",
         advice: "Did you mean run?",
         severity: "error",
       },
@@ -175,7 +175,7 @@ test("everything that is wrong in several files is told at once, in the order of
     "b.yaml": joined(runtime, workflow.replace("runs-on: bash", "runs-on: bash\n      needs: [build, other]")),
   });
   expect(out.split("\n").filter((line) => /^\S/.test(line))).toEqual([
-    "a.yaml:2:1: there is no kind Workflw. Did you mean Workflow?",
+    'a.yaml:2:1: unknown kind "Workflw". Did you mean Workflow?',
     'b.yaml:14:15: Workflow ci: spec.jobs.build.needs[0]: job "build" needs itself. Take it out of the list.',
     'b.yaml:14:22: Workflow ci: spec.jobs.build.needs[1]: there is no job "other". Other jobs: none.',
   ]);
@@ -184,7 +184,7 @@ test("everything that is wrong in several files is told at once, in the order of
 test("what stands twice is told once", async () => {
   const { out } = await lint({ "ci.yaml": joined(runtime, workflow, workflow) });
   expect(out.split("\n").filter((line) => /^\S/.test(line))).toEqual([
-    "ci.yaml:19:12: Workflow ci was defined before, at ci.yaml:9. Rename or remove one of them.",
+    "ci.yaml:19:12: Workflow ci is already defined at ci.yaml:9. Rename or remove one of them.",
   ]);
 });
 
@@ -204,6 +204,6 @@ test("another format is refused", async () => {
   expect(await lint({ "ci.yaml": workflow }, "ci.yaml", "-o", "yaml")).toEqual({
     code: 2,
     out: "",
-    err: "krt: there is no output format yaml of lint\n     Write -o json, or leave it out.\n",
+    err: 'krt: unsupported output format "yaml" for lint\n     Use -o json, or omit -o.\n',
   });
 });

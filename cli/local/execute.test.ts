@@ -46,7 +46,7 @@ test("a cluster that cannot start is told as such, with the end of its log", asy
   expect(errorLines(error as CliError)).toEqual([
     expect.stringMatching(/^krt: the local cluster failed: .*(ENOENT|unable to open)/),
     "     the last of 20 lines of /nowhere/krt-1/cluster.log",
-    "     This is no fault of your files. Run it again with --keep --verbose to see more.",
+    "     Your files did not cause this error. For more details, run the command again with --keep --verbose.",
   ]);
   expect(happened).toEqual(["log closed", "removed /nowhere/krt-1", "exit is no longer watched"]);
 });
@@ -55,5 +55,5 @@ test("a directory that is to be kept is kept then, too", async () => {
   const { start, happened, out } = setup();
   await start(true);
   expect(happened).toEqual(["log closed"]);
-  expect(out.take()[0]).toBe("Kept /nowhere/krt-1; remove it when you are done with it.");
+  expect(out.take()[0]).toBe("Kept /nowhere/krt-1. Delete it when you no longer need it.");
 });

@@ -20,12 +20,12 @@ test("it tells where artifacts of jobs and of Runs are, and everything else", ()
     waits: [],
   };
   expect(keptLines("/tmp/krt-1", view)).toEqual([
-    "Kept /tmp/krt-1; remove it when you are done with it.",
+    "Kept /tmp/krt-1. Delete it when you no longer need it.",
     "  artifact dist.tgz: /tmp/krt-1/claims/default/store/runs/u/artifacts/dist.tgz",
     "  artifact log: /tmp/krt-1/claims/default/store/runs/u/artifacts/log",
     "  workspaces: /tmp/krt-1/pods/*/workspace/persistent/",
-    "  output of Runs: /tmp/krt-1/pods/*/runtimed.log",
-    "  log of the cluster: /tmp/krt-1/cluster.log",
+    "  Run output: /tmp/krt-1/pods/*/runtimed.log",
+    "  cluster log: /tmp/krt-1/cluster.log",
   ]);
 });
 

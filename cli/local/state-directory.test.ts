@@ -16,5 +16,5 @@ test.each(Object.entries(cases))("%s", (_, [named, variables, want]) => {
 test("a path that is too long for sockets is refused with the way out", () => {
   const long = () => stateDirectory(undefined, { HOME: `/home/${"a".repeat(40)}` });
   expect(long).toThrow(CliError);
-  expect(long).toThrow(expect.objectContaining({ advice: "Choose one of at most 40 bytes with --state-dir." }));
+  expect(long).toThrow(expect.objectContaining({ advice: "Use --state-dir to choose a path of at most 40 bytes." }));
 });

@@ -57,15 +57,15 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
   "fields that do not exist, with the one that was meant": {
     documents: [runtime, workflow.replace("runs-on", "run-on").replace("run: make", "rnu: make")],
     want: [
-      "f.yaml:13:7: Workflow ci: spec.jobs.build.run-on: there is no such field. Did you mean runs-on?",
-      "f.yaml:15:24: Workflow ci: spec.jobs.build.steps[0].rnu: there is no such field. Did you mean run?",
+      "f.yaml:13:7: Workflow ci: spec.jobs.build.run-on: unknown field. Did you mean runs-on?",
+      "f.yaml:15:24: Workflow ci: spec.jobs.build.steps[0].rnu: unknown field. Did you mean run?",
     ],
   },
   "a field that is like no other, with those that there are": {
     documents: [runtime, run.replace("source:", "colour: red, source:")],
     want: [
       expect.stringMatching(
-        /^f\.yaml:10:23: Run hello: spec\.colour: there is no such field\. There are runtime, source, mode,/,
+        /^f\.yaml:10:23: Run hello: spec\.colour: unknown field\. Valid fields: runtime, source, mode,/,
       ),
     ] as string[],
   },
@@ -77,12 +77,14 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
   },
   "what breaks a pattern, in words": {
     documents: [runtime, run.replace("source:", "timeout: soon, source:")],
-    want: ['f.yaml:10:23: Run hello: spec.timeout: invalid value: "soon". Write a duration: 250ms, 90s, 5m, 1h30m.'],
+    want: [
+      'f.yaml:10:23: Run hello: spec.timeout: invalid value: "soon". Use a duration such as 250ms, 90s, 5m or 1h30m.',
+    ],
   },
   "a wrong type": {
     documents: [runtime, run.replace('"true"', "[yes]")],
     want: [
-      "f.yaml:10:32: Run hello: spec.source.inline: must be a text, and is a list. Write a text; put quotes around numbers, true and false.",
+      "f.yaml:10:32: Run hello: spec.source.inline: must be a string, but is a list. Use a string. Put numbers, true and false in quotes.",
     ],
   },
   "what a rule forbids": {
@@ -103,14 +105,14 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
   "a name that no object may have": {
     documents: [runtime, run.replace("hello", "Hello_World")],
     want: [
-      'f.yaml:9:12: Run Hello_World: metadata.name: invalid value: "Hello_World". Write lower-case letters, digits, - and ., with a letter or digit at both ends.',
+      'f.yaml:9:12: Run Hello_World: metadata.name: invalid value: "Hello_World". Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.',
     ],
   },
   "problems of several objects": {
     documents: [runtime.replace("template:", "replics: 2\n  template:"), workflow.replace("runs-on", "run-on"), run],
     want: [
-      "f.yaml:5:3: Runtime bash: spec.replics: there is no such field. Did you mean replicas?",
-      "f.yaml:14:7: Workflow ci: spec.jobs.build.run-on: there is no such field. Did you mean runs-on?",
+      "f.yaml:5:3: Runtime bash: spec.replics: unknown field. Did you mean replicas?",
+      "f.yaml:14:7: Workflow ci: spec.jobs.build.run-on: unknown field. Did you mean runs-on?",
     ],
   },
 };

@@ -65,7 +65,7 @@ test.each(["monorepo-changes.yml", "rust-cross.yml", "reusable-call.yml"])(
     // The Runtimes are those of the cluster.
     const said = out.text
       .split("\n")
-      .filter((line) => line.startsWith("ci.yaml") && !/Runtime ubuntu-latest is in none/.test(line));
+      .filter((line) => line.startsWith("ci.yaml") && !/Runtime ubuntu-latest is not defined/.test(line));
     expect(said).toEqual([]);
   },
 );

@@ -11,37 +11,37 @@ const head = "apiVersion: kruntimes.io/v1alpha1\nkind: Run\n";
 const refused: Record<string, { text: string; namespace?: string; want: string }> = {
   "a list": {
     text: "- a\n",
-    want: "f.yaml:1:1: this document is no object. Write apiVersion, kind, metadata and spec.",
+    want: "f.yaml:1:1: this document is not an object. A manifest needs apiVersion, kind, metadata and spec.",
   },
   "a text": {
     text: "hello\n",
-    want: "f.yaml:1:1: this document is no object. Write apiVersion, kind, metadata and spec.",
+    want: "f.yaml:1:1: this document is not an object. A manifest needs apiVersion, kind, metadata and spec.",
   },
   "no kind": {
     text: "apiVersion: v1\nmetadata: {name: a}\n",
-    want: "f.yaml:1:1: kind is missing. Write what the object is, e.g. kind: Workflow.",
+    want: "f.yaml:1:1: kind is missing. Specify the kind of object, e.g. kind: Workflow.",
   },
   "no apiVersion": {
     text: "kind: Run\nmetadata: {name: a}\n",
-    want: "f.yaml:1:1: apiVersion is missing. Write e.g. apiVersion: kruntimes.io/v1alpha1.",
+    want: "f.yaml:1:1: apiVersion is missing. Specify the API version, e.g. apiVersion: kruntimes.io/v1alpha1.",
   },
   "a kind that is misspelt": {
     text: "apiVersion: kruntimes.io/v1alpha1\nkind: Workflw\nmetadata: {name: a}\n",
-    want: "f.yaml:2:1: there is no kind Workflw. Did you mean Workflow?",
+    want: 'f.yaml:2:1: unknown kind "Workflw". Did you mean Workflow?',
   },
   "a kind that nobody knows": {
     text: "apiVersion: v1\nkind: Gizmo\nmetadata: {name: a}\n",
     want:
-      "f.yaml:2:1: there is no kind Gizmo. krt takes Namespace, Secret, ConfigMap, ServiceAccount, RoleBinding, Service, " +
+      'f.yaml:2:1: unknown kind "Gizmo". Supported kinds: Namespace, Secret, ConfigMap, ServiceAccount, RoleBinding, Service, ' +
       "NetworkPolicy, PersistentVolumeClaim, Runtime, PersistentWorkspace, Action, Workflow, Run, WorkflowRun, WorkflowAction.",
   },
   "a kind that has another form here": {
     text: "apiVersion: batch/v1\nkind: Job\nmetadata: {name: a}\n",
-    want: "f.yaml:2:1: krt takes no Job. Write a Run.",
+    want: "f.yaml:2:1: krt does not support the kind Job. Use a Run.",
   },
   "a wrong version": {
     text: "kind: Run\napiVersion: kruntimes.io/v1\nmetadata: {name: a}\n",
-    want: "f.yaml:2:1: there is no Run in apiVersion kruntimes.io/v1. Write apiVersion: kruntimes.io/v1alpha1.",
+    want: "f.yaml:2:1: kind Run does not exist in apiVersion kruntimes.io/v1. Use apiVersion: kruntimes.io/v1alpha1.",
   },
   "no name": {
     text: `${head}metadata: {labels: {a: b}}\n`,
@@ -50,32 +50,32 @@ const refused: Record<string, { text: string; namespace?: string; want: string }
   "no metadata": { text: head, want: "f.yaml:1:1: Run: metadata.name is missing. Give the object a name." },
   "a name that is a list": {
     text: `${head}metadata: {name: [a]}\n`,
-    want: "f.yaml:3:12: Run: metadata.name must be a text, and is a list",
+    want: "f.yaml:3:12: Run: metadata.name must be a string, but is a list",
   },
   "metadata that are a text": {
     text: `${head}metadata: hello\n`,
-    want: "f.yaml:3:1: Run: metadata must be a map, and is a text. Write name below it.",
+    want: "f.yaml:3:1: Run: metadata must be a map, but is a string. Put name on an indented line under metadata.",
   },
   "a kind that is a truth value": {
     text: "apiVersion: v1\nkind: true\nmetadata: {name: a}\n",
-    want: "f.yaml:2:1: kind must be a text, and is true. Write what the object is, e.g. kind: Workflow.",
+    want: "f.yaml:2:1: kind must be a string, but is true. Specify the kind of object, e.g. kind: Workflow.",
   },
   "an apiVersion that is a number": {
     text: "apiVersion: 1\nkind: Run\nmetadata: {name: a}\n",
-    want: "f.yaml:1:1: apiVersion must be a text, and is the number 1. Write e.g. apiVersion: kruntimes.io/v1alpha1.",
+    want: "f.yaml:1:1: apiVersion must be a string, but is the number 1. Specify the API version, e.g. apiVersion: kruntimes.io/v1alpha1.",
   },
   "labels that are a list": {
     text: `${head}metadata: {name: a, labels: [b]}\n`,
-    want: "f.yaml:3:21: Run: metadata.labels must be a map, and is a list",
+    want: "f.yaml:3:21: Run: metadata.labels must be a map, but is a list",
   },
   "a namespace that is not the one of the command line": {
     text: `${head}metadata:\n  name: a\n  namespace: one\n`,
     namespace: "two",
-    want: "f.yaml:5:3: namespace one is not two, which --namespace says. Leave out one of the two.",
+    want: "f.yaml:5:3: namespace one does not match --namespace two. Remove metadata.namespace or omit --namespace.",
   },
   "a namespace that is a list": {
     text: `${head}metadata:\n  name: a\n  namespace: [one]\n`,
-    want: "f.yaml:5:3: Run: metadata.namespace must be a text, and is a list",
+    want: "f.yaml:5:3: Run: metadata.namespace must be a string, but is a list",
   },
 };
 
@@ -114,6 +114,6 @@ test("what stands twice is told with the place where it stands first", () => {
   const made = `${head}metadata:\n  generateName: a-\n`;
   const manifests = read([one, other, made, one, made].join("---\n")) as Manifest[];
   expect(duplicates(manifests).map(formatProblem)).toEqual([
-    "f.yaml:20:3: Run a was defined before, at f.yaml:4. Rename or remove one of them.",
+    "f.yaml:20:3: Run a is already defined at f.yaml:4. Rename or remove one of them.",
   ]);
 });

@@ -29,7 +29,7 @@ test("a WorkflowAction is nothing to run", async () => {
   const asks =
     "apiVersion: kruntimes.io/v1alpha1\nkind: WorkflowAction\nmetadata: {name: a}\nspec: {workflowRef: {name: ci-1}, action: Stop}\n";
   expect(await problemsOf(() => planOf(manifestsOf(joined(runtime, workflow, asks))))).toEqual([
-    "f.yaml:18:1: a WorkflowAction is nothing to run: it asks something of a WorkflowRun that is there. Create it with kubectl, or use krt workflow stop, resume and so on.",
+    "f.yaml:18:1: a WorkflowAction cannot be run, because it only acts on an existing WorkflowRun. Create it with kubectl, or use a command such as `krt workflow stop` or `krt workflow resume`.",
   ]);
 });
 
@@ -67,7 +67,7 @@ test("a Workflow that another one uses is not executed by itself, unless it is a
     planOf(manifests, asked).executions.map(({ object }) => object.metadata.generateName);
   expect(started()).toEqual(["ship-"]);
   expect(started(["deploy"])).toEqual(["deploy-"]);
-  expect(() => started(["deplo"])).toThrow("the files have no Workflow deplo");
+  expect(() => started(["deplo"])).toThrow('Workflow "deplo" not found in the files');
 });
 
 test("a Workflow of the same name in another namespace is not the one that is used", () => {
@@ -83,7 +83,7 @@ test("a Run beside a Workflow is what is executed", () => {
 const nothing: Record<string, { documents: string[]; want: string }> = {
   "only definitions": {
     documents: [runtime, secret],
-    want: "there is nothing to run: the files hold only Runtime bash, Secret s",
+    want: "there is nothing to run: the files contain only Runtime bash, Secret s",
   },
   "no document at all": { documents: [], want: "there is nothing to run: the files are empty" },
 };
@@ -94,6 +94,6 @@ test.each(Object.entries(nothing))("nothing to run: %s", (_, { documents, want }
 
 test("references that lead nowhere are refused before anything is started", async () => {
   expect(await problemsOf(() => plan(workflow))).toEqual([
-    "f.yaml:7:7: Runtime bash is in none of the files. They hold no Runtime at all; name the file that has it, too.",
+    "f.yaml:7:7: Runtime bash is not defined in the files. The files define no Runtimes. Include the file that defines bash.",
   ]);
 });

@@ -42,28 +42,28 @@ test("the problems of all files are told together", async () => {
   expect(
     await problemsOf(() => readManifests(["worse.yaml", "runtime.yaml", "bad.yaml", "-"], undefined, files)),
   ).toEqual([
-    "worse.yaml:1:1: apiVersion is missing. Write e.g. apiVersion: kruntimes.io/v1alpha1.",
-    "worse.yaml:3:1: apiVersion is missing. Write e.g. apiVersion: kruntimes.io/v1alpha1.",
+    "worse.yaml:1:1: apiVersion is missing. Specify the API version, e.g. apiVersion: kruntimes.io/v1alpha1.",
+    "worse.yaml:3:1: apiVersion is missing. Specify the API version, e.g. apiVersion: kruntimes.io/v1alpha1.",
     expect.stringMatching(/^bad\.yaml:2:1: flow sequence/),
-    "stdin:3:12: Runtime bash was defined before, at runtime.yaml:3. Rename or remove one of them.",
+    "stdin:3:12: Runtime bash is already defined at runtime.yaml:3. Rename or remove one of them.",
   ]);
 });
 
 const unreadable: Record<string, { path: string; want: string[] }> = {
   "a file that is not there": {
     path: "nowhere.yaml",
-    want: ["krt: there is no file nowhere.yaml", "     Check the path; `-` reads standard input."],
+    want: ['krt: file "nowhere.yaml" not found', "     Check the path, or use `-` to read standard input."],
   },
   "a directory without manifests": {
     path: "none",
     want: [
-      "krt: there is no manifest in directory none",
-      "     Names of manifests end with .yaml, .yml or .json; directories inside it are not read.",
+      "krt: no manifests found in directory none",
+      "     Manifest file names must end in .yaml, .yml or .json. Subdirectories are not searched.",
     ],
   },
   "a file in another encoding": {
     path: "latin1.yaml",
-    want: ["krt: latin1.yaml is not text in UTF-8, nor in UTF-16 with its mark", "     Save it as UTF-8."],
+    want: ["krt: latin1.yaml is not valid UTF-8, or UTF-16 with a byte order mark", "     Save it as UTF-8."],
   },
 };
 
@@ -75,7 +75,9 @@ test.each(Object.entries(unreadable))("%s", async (_, { path, want }) => {
 
 test("a file that may not be read says so", async () => {
   const locked = { ...files, read: () => Promise.reject(Object.assign(new Error("EACCES"), { code: "EACCES" })) };
-  await expect(readManifests(["runtime.yaml"], undefined, locked)).rejects.toThrow("runtime.yaml may not be read");
+  await expect(readManifests(["runtime.yaml"], undefined, locked)).rejects.toThrow(
+    "cannot read runtime.yaml: permission denied",
+  );
 });
 
 const text = "apiVersion: v1\nkind: Secret\nmetadata: {name: s}\nstringData: {a: ü}\n";
@@ -126,6 +128,6 @@ test("objects of a List are read one by one, without what a server wrote into th
   );
   const broken = list.replace("kind: Secret", "kind: Sekret");
   await expect(readManifests(["l.yaml"], undefined, fakeFiles({ "l.yaml": broken }))).rejects.toThrow(
-    "l.yaml:6:3: there is no kind Sekret",
+    'l.yaml:6:3: unknown kind "Sekret"',
   );
 });

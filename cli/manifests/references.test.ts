@@ -6,25 +6,25 @@ import { missingReferences } from "./references.ts";
 const claim =
   "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: artifacts}\nspec: {accessModes: [ReadWriteMany]}\n";
 const store = `${runtime}  artifactStore: {driver: Filesystem, filesystem: {volumeClaimName: artifacts}}\n`;
-const none = (kind: string) => `They hold no ${kind} at all; name the file that has it, too.`;
+const none = (kind: string, name: string) => `The files define no ${kind}s. Include the file that defines ${name}.`;
 
 const cases: Record<string, { text: string; want: string[] }> = {
   "all that is referred to is there": { text: joined(workflow, run, workspace, workflowRun, claim, store), want: [] },
   "a Runtime of a Run": {
     text: run,
-    want: [`f.yaml:4:8: Runtime bash is in none of the files. ${none("Runtime")}`],
+    want: [`f.yaml:4:8: Runtime bash is not defined in the files. ${none("Runtime", "bash")}`],
   },
   "a Runtime of a job that is misspelt": {
     text: joined(runtime, workflow.replace("bash", "bsh")),
-    want: ["f.yaml:13:7: Runtime bsh is in none of the files. Did you mean bash?"],
+    want: ["f.yaml:13:7: Runtime bsh is not defined in the files. Did you mean bash?"],
   },
   "a Runtime of a job of a WorkflowRun": {
     text: workflow.replace("kind: Workflow", "kind: WorkflowRun"),
-    want: [`f.yaml:7:7: Runtime bash is in none of the files. ${none("Runtime")}`],
+    want: [`f.yaml:7:7: Runtime bash is not defined in the files. ${none("Runtime", "bash")}`],
   },
   "a Workflow": {
     text: workflowRun,
-    want: [`f.yaml:4:22: Workflow ci is in none of the files. ${none("Workflow")}`],
+    want: [`f.yaml:4:22: Workflow ci is not defined in the files. ${none("Workflow", "ci")}`],
   },
   "a workspace of a Run and the Runtime of a workspace": {
     text: joined(
@@ -33,17 +33,21 @@ const cases: Record<string, { text: string; want: string[] }> = {
       run.replace("runtime: bash", "runtime: bash, workspace: {name: cache}"),
     ),
     want: [
-      "f.yaml:4:8: Runtime zsh is in none of the files. They hold bash; name the file that has it, too.",
-      "f.yaml:15:35: PersistentWorkspace cache is in none of the files. They hold files; name the file that has it, too.",
+      "f.yaml:4:8: Runtime zsh is not defined in the files. The files define only bash. Include the file that defines zsh.",
+      "f.yaml:15:35: PersistentWorkspace cache is not defined in the files. The files define only files. Include the file that defines cache.",
     ],
   },
   "the claim of an artifact store": {
     text: store,
-    want: [`f.yaml:6:52: PersistentVolumeClaim artifacts is in none of the files. ${none("PersistentVolumeClaim")}`],
+    want: [
+      `f.yaml:6:52: PersistentVolumeClaim artifacts is not defined in the files. ${none("PersistentVolumeClaim", "artifacts")}`,
+    ],
   },
   "the claim of a workspace volume": {
     text: `${runtime}  workspace: {persistentVolumeClaim: {claimName: disk}}\n`,
-    want: [`f.yaml:6:39: PersistentVolumeClaim disk is in none of the files. ${none("PersistentVolumeClaim")}`],
+    want: [
+      `f.yaml:6:39: PersistentVolumeClaim disk is not defined in the files. ${none("PersistentVolumeClaim", "disk")}`,
+    ],
   },
   "a Secret and a ConfigMap of variables, but not an optional one": {
     text: joined(
@@ -54,17 +58,17 @@ const cases: Record<string, { text: string; want: string[] }> = {
       ),
     ),
     want: [
-      `f.yaml:10:66: Secret db is in none of the files. ${none("Secret")}`,
-      `f.yaml:10:127: ConfigMap c is in none of the files. ${none("ConfigMap")}`,
+      `f.yaml:10:66: Secret db is not defined in the files. ${none("Secret", "db")}`,
+      `f.yaml:10:127: ConfigMap c is not defined in the files. ${none("ConfigMap", "c")}`,
     ],
   },
   "the credentials of a repository": {
     text: joined(runtime, run.replace(/source: \{.*?\}/, "source: {repoURL: x, credentialsSecretName: git}")),
-    want: [`f.yaml:10:44: Secret git is in none of the files. ${none("Secret")}`],
+    want: [`f.yaml:10:44: Secret git is not defined in the files. ${none("Secret", "git")}`],
   },
   "an object of another namespace is another one": {
     text: joined(runtime, run.replace("name: hello", "name: hello, namespace: ci")),
-    want: [`f.yaml:10:8: Runtime bash is in none of the files in namespace ci. ${none("Runtime")}`],
+    want: [`f.yaml:10:8: Runtime bash is not defined in the files in namespace ci. ${none("Runtime", "bash")}`],
   },
   "what has no form is the API server's to judge": {
     text: joined(run.replace("runtime: bash", "runtime: [bash]"), workflow.replace(/jobs:[\s\S]*/, "jobs: [1, 2]\n")),

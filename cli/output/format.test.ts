@@ -57,5 +57,5 @@ test("data has the type of each object, and a List where a list was asked for", 
 
 test("a format that does not exist", async () => {
   expect(() => parseFormat("jsno")).toThrow(expect.objectContaining({ advice: "Did you mean json?" }));
-  expect(() => parseFormat("xml")).toThrow("there is no output format xml");
+  expect(() => parseFormat("xml")).toThrow('unknown output format "xml"');
 });

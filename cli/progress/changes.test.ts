@@ -156,7 +156,7 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
         { label: "b", reason: "NoReadyPods", text: "2 Pods. Look" },
       ],
     }),
-    want: ["b waits: NoReadyPods: 2 Pods. Look"],
+    want: ["b is waiting: NoReadyPods: 2 Pods. Look"],
   },
 };
 

@@ -40,7 +40,7 @@ test("trees of workflows, Runs, and what waits for long", () => {
     "   ├─ ● a  Running  4s",
     "   └─ · b  Waiting",
     "● hello  Running  2s",
-    "build/a waits: WorkspaceNotBound: no Pod",
+    "build/a is waiting: WorkspaceNotBound: no Pod",
   ]);
 });
 
@@ -58,13 +58,13 @@ test("a small terminal shows the end, and says what is missing", () => {
     "… 3 more lines above",
     "└─ ● build  Running",
     "● hello  Running  2s",
-    "build/a waits: WorkspaceNotBound: no Pod",
+    "build/a is waiting: WorkspaceNotBound: no Pod",
   ]);
   expect(frame(view, { ...options, rows: 1, columns: 1 })).toHaveLength(1);
 });
 
 test("waits are colored where colors are wanted", () => {
   expect(frame(view, { ...options, color: true }).at(-1)).toBe(
-    "\u001b[33mbuild/a waits: WorkspaceNotBound: no Pod\u001b[0m",
+    "\u001b[33mbuild/a is waiting: WorkspaceNotBound: no Pod\u001b[0m",
   );
 });

@@ -20,7 +20,7 @@ test("what is missing of a path is made, for its owner only, and what is there s
 test("a place where no directory can be is named with what to do", async () => {
   const file = join(home, "file");
   writeFileSync(file, "");
-  const cannot = expect.stringMatching(/^\S+ cannot be the directory of a local cluster: ./);
+  const cannot = expect.stringMatching(/^cannot use \S+ as the state directory of a local cluster: ./);
   for (const path of ["/proc/foo", "/proc/foo/bar", "/sys/foo", file, join(file, "below")]) {
     await expect(makeDirectory(path), path).rejects.toMatchObject({
       name: "CliError",
@@ -28,7 +28,7 @@ test("a place where no directory can be is named with what to do", async () => {
       advice: expect.stringContaining("--state-dir"),
     });
   }
-  expect(() => clusterOn(file)).toThrow("a part of the path is no directory");
+  expect(() => clusterOn(file)).toThrow("part of the path is not a directory");
 });
 
 // A thread, in which Stryker runs tests, cannot become another user.
@@ -36,7 +36,7 @@ test.skipIf(process.getuid?.() !== 0 || !isMainThread)("the cluster of another u
   const path = mkdtempSync(join(home, "theirs-"));
   process.seteuid?.(65_534);
   try {
-    expect(() => clusterOn(path)).toThrow("you may not read or write there");
+    expect(() => clusterOn(path)).toThrow("permission denied");
   } finally {
     process.seteuid?.(0);
   }
