@@ -1,12 +1,13 @@
-# What people can ask of a run that is there: suspend, resume, answer a gate, stop, terminate, retry. By itself the gate opens after
-# five seconds, with its default:
+# A WorkflowRun that you can suspend, resume, approve, stop, terminate and retry. Its `approve` step is a gate, which waits for an
+# answer. If nobody answers within five seconds, the gate opens and uses its default value:
 #
 #   npx --no -- krt local run examples/actions --follow
 #
-# On a cluster somebody is faster; each file of wishes/ is one WorkflowAction, and docs/actions.md tells more:
+# On a cluster, you control the run by creating WorkflowActions. Each file in requests/ contains one WorkflowAction, and
+# docs/actions.md explains them. To give yourself more time to answer, increase the `duration` of the gate:
 #
 #   kubectl apply -f examples/actions
-#   kubectl create -f examples/actions/wishes/approve.yaml
+#   kubectl create -f examples/actions/requests/approve.yaml
 #   kubectl get workflowactions
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
@@ -44,7 +45,7 @@ spec:
           run: echo "deployed to ${{ steps.approve.outputs.environment }}"
     tidy:
       needs: [deploy]
-      # After a Stop, too; not after a Terminate.
+      # This job also runs after a Stop, but not after a Terminate.
       if: always()
       runs-on: bash
       steps:

@@ -1,5 +1,6 @@
-# Runs that keep apart: `runAntiAffinity` keeps the second one off a Pod on which a Run with the label app=noisy is. This Runtime has one Pod
-# only, so it waits until the noisy one has ended; with two Pods it would take the other one. `runAffinity` is the opposite.
+# Keeps two Runs from sharing a Pod. `runAntiAffinity` prevents the second Run from starting on a Pod that is executing a Run with
+# the label app=noisy. This Runtime has only one Pod, so the second Run waits until the first Run finishes. With two Pods, it
+# would start on the other Pod. To put Runs on the same Pod, use `runAffinity`.
 #
 #   npx --no -- krt local run examples/affinity --follow
 apiVersion: kruntimes.io/v1alpha1

@@ -1,8 +1,10 @@
-# Files between jobs, which run on any Pod: a directory that a later step replaces, and one file of each instance of a matrix.
+# Passes files between jobs that can run on different Pods. The `pages` job stores a directory, and its second step replaces the
+# version from its first step. Each job of the `check` matrix stores one file. The `publish` job receives all of these artifacts.
 #
 #   npx --no -- krt local run examples/artifacts --follow
 #
-# The store is a claim that all Pods of the Runtime mount: on a cluster it needs a storage class that offers ReadWriteMany.
+# The artifact store is a volume that all Pods of the Runtime mount. On Kubernetes, it needs a storage class that supports
+# ReadWriteMany.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,5 +1,6 @@
-# Two warm Pods that run bash scripts, eight at a time each. Artifacts are kept on a volume that both Pods share, so that a job on
-# one Pod can take what a job on the other one made: the claim needs a storage class that offers ReadWriteMany.
+# A Runtime with two warm Pods, each of which runs up to eight bash scripts at a time. Both Pods store artifacts on the same
+# volume, so a job on one Pod can use the files of a job on the other Pod. On Kubernetes, the volume needs a storage class that
+# supports ReadWriteMany.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,5 +1,5 @@
-# Jobs that run at the same time: jobs without `needs` start at once, each on a Pod that has room, and the last one waits for all of
-# them. Their values arrive through `outputs`.
+# Runs jobs in parallel. Jobs without `needs` start immediately, on any Pod that has free capacity. The last job waits for the
+# other two and reads their `outputs`.
 #
 #   npx --no -- krt local run examples/fan-out --follow
 apiVersion: kruntimes.io/v1alpha1

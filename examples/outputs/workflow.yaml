@@ -1,7 +1,9 @@
-# Small values from step to step and from job to job. A step writes lines KEY=VALUE to the file $KRUNTIME_OUTPUTS; later steps of its
-# job read them as `steps.NAME.outputs.KEY`. What other jobs may read stands in `outputs` of the job, and they read it as
-# `needs.JOB.outputs.KEY`. In `run` the values arrive as variables, so no value can become a command. What a step wrote before it
-# failed counts as well: here for the steps behind one that may fail.
+# Passes small values between steps and between jobs. A step writes KEY=VALUE lines to the file $KRUNTIME_OUTPUTS, and later steps
+# of the same job read them as `steps.NAME.outputs.KEY`. A job exports values in its `outputs`, and other jobs read them as
+# `needs.JOB.outputs.KEY`.
+#
+# A `run` script receives these values through environment variables, so the shell does not parse them as code. Outputs that a
+# step wrote before it failed are kept, as the `lint` step shows.
 #
 #   npx --no -- krt local run examples/outputs --follow
 apiVersion: kruntimes.io/v1alpha1

@@ -1,5 +1,6 @@
-# The order in which Runs get a place: the higher `priority` first, then the older one. This Runtime has one Pod with room for one
-# Run, so they go one after the other. A Run that has a place keeps it: priority never ends another Run.
+# Shows the order in which waiting Runs start: the highest `priority` first, and the oldest first among equal priorities. This
+# Runtime has capacity for only one Run, so the Runs execute one at a time. A Run with a higher priority never preempts another
+# Run.
 #
 #   npx --no -- krt local run examples/priority --follow
 apiVersion: kruntimes.io/v1alpha1

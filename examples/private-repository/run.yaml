@@ -1,5 +1,5 @@
-# A script from a private Git repository: the credentials are in a Secret that the Runtime lists. Only the agent of the Pod
-# reads them; the script gets none of it. Put your own repository, commit and token here before you try it:
+# Runs a script from a private Git repository. The credentials are in a Secret that the Runtime lists. Only the agent in the Pod
+# reads the credentials; the script cannot. Fill in your own repository, commit and token before you run this example:
 #
 #   npx --no -- krt local run examples/private-repository --follow
 apiVersion: v1
@@ -32,7 +32,7 @@ spec:
   timeout: 2m
   source:
     repoURL: https://git.example.com/team/project.git
-    # A branch, a tag, or the full id of a commit.
+    # A branch, a tag or a full commit SHA.
     commitSHA: main
     credentialsSecretName: git-login
   mode:

@@ -1,5 +1,6 @@
-# The language of workflows in one release: typed inputs, an Action, a matrix, a condition, a gate that opens by itself, a Workflow that is
-# a job of another one, and a job that tidies up whatever happened. docs/workflows.md has every key.
+# A release workflow that uses many features of the workflow language: typed inputs, a reusable Action, a matrix, a condition, a
+# gate that opens automatically, a job that calls another Workflow, and a job that runs even if other jobs fail. docs/workflows.md
+# describes every key.
 #
 #   npx --no -- krt local run examples/release --follow
 #   npx --no -- krt local run examples/release --follow --set dry=false --set version=2.0
@@ -20,7 +21,7 @@ metadata:
   name: checksum
 spec:
   inputs:
-    file: { required: true, description: File to sum up }
+    file: { required: true, description: File to checksum }
   outputs:
     sum: { value: "${{ steps.sum.outputs.sum }}" }
   steps:
@@ -54,7 +55,7 @@ metadata:
 spec:
   inputs:
     version: { default: "1.4.2", description: Version to release }
-    dry: { type: boolean, default: true, description: Go through all of it and publish nothing }
+    dry: { type: boolean, default: true, description: Run every job without publishing }
   env:
     CHANNEL: stable
   outputs:

@@ -1,9 +1,10 @@
-# A WorkflowRun that goes on with other inputs: of a matrix, what is still in it is kept, and only what is new runs. On a cluster:
+# Retries a WorkflowRun with different inputs. Matrix jobs that are still in the matrix keep their results, and only the new
+# matrix jobs run. On a cluster, run the workflow and then retry it:
 #
 #   krt workflow run -f examples/retry-inputs/workflow.yaml --follow
 #   krt workflow retry regions --restart-successful --node-field-selector job=report --set regions='["north","east"]'
 #
-# The first line is for a cluster; this one does the same here, and ends with its result:
+# Without a cluster, you can run the workflow once, but you cannot retry it:
 #
 #   npx --no -- krt local run examples/retry-inputs --follow
 apiVersion: kruntimes.io/v1alpha1
@@ -23,7 +24,7 @@ metadata:
   name: regions
 spec:
   inputs:
-    regions: { default: '["north", "south"]', description: JSON list of where to deploy }
+    regions: { default: '["north", "south"]', description: JSON list of the regions to deploy to }
   jobs:
     deploy:
       runs-on: bash

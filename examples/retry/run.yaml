@@ -1,5 +1,5 @@
-# A Run that fails twice and then succeeds: `retryPolicy` says how often a failed attempt is repeated, and how long it waits before
-# the second one; the wait doubles each time. The number of the attempt is in $KRUNTIME_ATTEMPT.
+# A Run that fails twice and then succeeds. `retryPolicy` sets the maximum number of attempts and the delay before the second
+# attempt. The delay doubles after each failure. The script reads the attempt number from $KRUNTIME_ATTEMPT.
 #
 #   npx --no -- krt local run examples/retry --follow
 apiVersion: kruntimes.io/v1alpha1

@@ -1,4 +1,4 @@
-# One script on a warm Pod: the smallest thing there is. A Runtime keeps a Pod ready; a Run is one execution on it.
+# The smallest example: one bash script on a warm Pod. The Runtime keeps a Pod ready, and the Run executes the script on that Pod.
 #
 #   npx --no -- krt local run examples/run-bash --follow
 apiVersion: kruntimes.io/v1alpha1

@@ -1,5 +1,6 @@
-# Python on a warm Pod: `server.interpreter` says which program reads the scripts of a Runtime, and any image that has it will do.
-# The Run hands back a value: lines KEY=VALUE in the file $KRUNTIME_OUTPUTS become status.outputs.
+# Runs a Python script on a warm Pod. `server.interpreter` selects the program that runs the scripts of a Runtime, and you can use
+# any image that contains that program. The Run also returns a value: KEY=VALUE lines in the file $KRUNTIME_OUTPUTS become
+# `status.outputs`.
 #
 #   npx --no -- krt local run examples/run-python --follow
 apiVersion: kruntimes.io/v1alpha1

@@ -1,5 +1,5 @@
-# A Run with a password from a Secret and a setting from a ConfigMap. The Runtime says which of them its Runs may refer to;
-# the values reach the program only, and the log shows *** in place of the password.
+# A Run that gets a password from a Secret and a setting from a ConfigMap. The Runtime lists the Secrets and ConfigMaps that its
+# Runs can use. Only the program receives the values, and the log shows *** instead of the password.
 #
 #   npx --no -- krt local run examples/secrets --follow
 apiVersion: v1
@@ -42,7 +42,7 @@ spec:
     - name: GREETING
       valueFrom:
         configMapKeyRef: { name: settings, key: greeting }
-    # There is no such key, and the program does without.
+    # The ConfigMap has no `proxy` key. Because the reference is optional, the variable is left unset.
     - name: PROXY
       valueFrom:
         configMapKeyRef: { name: settings, key: proxy, optional: true }

@@ -1,5 +1,5 @@
-# A Run that hangs: `timeout` ends an attempt that takes too long, and `retryPolicy` repeats it. Without a retry the Run would end
-# in the phase Timeout.
+# A Run whose first attempt hangs. `timeout` stops the attempt, and `retryPolicy` starts another attempt. Without the retry, the
+# Run would end in the phase Timeout.
 #
 #   npx --no -- krt local run examples/timeout --follow
 apiVersion: kruntimes.io/v1alpha1

@@ -1,4 +1,4 @@
-# A Run in the workspace `reports`: whoever creates it needs the right to use that workspace.
+# A Run in the workspace `reports`. To create it, you need permission to use that workspace.
 apiVersion: kruntimes.io/v1alpha1
 kind: Run
 metadata:

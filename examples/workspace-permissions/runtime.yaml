@@ -1,4 +1,4 @@
-# The Runtime of both workspaces.
+# The Runtime that hosts both workspaces.
 apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
 metadata:

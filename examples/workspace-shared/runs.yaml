@@ -1,6 +1,6 @@
-# Two Runs that share a directory: a PersistentWorkspace is a directory on one Pod, and every Run that names it is placed on that Pod
-# and starts in that directory. Both run at the same time here; the reader waits for what the writer leaves. The files outlive the
-# Runs, and go with the workspace.
+# Two Runs that share a directory. A PersistentWorkspace is a directory on one Pod. Every Run that refers to the workspace is
+# scheduled to that Pod and starts in that directory. Here, both Runs execute at the same time, and the reader waits for the
+# writer's file. The files remain after the Runs finish, and are deleted with the workspace.
 #
 #   npx --no -- krt local run examples/workspace-shared --follow
 apiVersion: kruntimes.io/v1alpha1

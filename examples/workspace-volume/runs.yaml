@@ -1,5 +1,5 @@
-# The volume behind workspaces: `workspace` of a Runtime takes the members of a Kubernetes volume, here a claim. Without it the files are
-# in an emptyDir of each Pod. The second Run finds what the first one has left in the workspace.
+# Stores workspaces on a PersistentVolumeClaim. The `workspace` field of a Runtime accepts a Kubernetes volume source; by default,
+# each Pod uses an emptyDir. The second Run reads a file that the first Run wrote to the workspace.
 #
 #   npx --no -- krt local run examples/workspace-volume --follow
 apiVersion: v1

@@ -1,4 +1,4 @@
-/** Every example, applied as it is, comes to the end that it states. */
+/** Applies every example to Kubernetes, and checks that it produces the result that it describes. */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
@@ -7,9 +7,11 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { recordsOf } from "#api/record-line.ts";
-import { workflowActions, workflowRuns } from "#api/resources.ts";
+import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { exampleRepository, startGitServer, withRepository } from "#test/integration/support/git-server.ts";
 import { patientExample, playWishes } from "#test/support/actions-example.ts";
+import { withBucket } from "#test/support/s3/example.ts";
+import { startVersitygw } from "#test/support/s3/versitygw.ts";
 import { finished, installPlatform } from "./platform.ts";
 import { adminClient, apply, kubectl, nodeAddress, testNamespace, until } from "./support.ts";
 import { ownCluster, volumeFor } from "./volumes.ts";
@@ -23,7 +25,7 @@ interface Ending {
   readonly status?: Readonly<Record<string, object>>;
 }
 
-/** Every Run and workflow of an example succeeds; these show more than that. */
+/** Every Run and workflow of an example must succeed. These are the additional expectations. */
 const endings: Record<string, Ending> = {
   "run-bash": { prints: ["Hello, world, from Run hello"] },
   "run-python": { prints: ["25 primes below 100"], status: { primes: { outputs: { largest: "97" } } } },
@@ -52,6 +54,11 @@ const endings: Record<string, Ending> = {
     status: { site: { jobs: { "check.0": { artifacts: { "links.txt": {} } } } } },
   },
   actions: { prints: ["deployed to staging", "tidied up"] },
+  schedule: { prints: ["backed up staging"] },
+  "s3-artifacts": {
+    prints: ["stored in the bucket"],
+    status: { bucket: { jobs: { upload: { artifacts: { "note.txt": { driver: "S3" } } } } } },
+  },
   "data-sharing": {
     prints: ["artifact verified"],
     status: { "ci-data-sharing-demo": { jobs: { build: { artifacts: { "dist.tgz": {} } } } } },
@@ -69,7 +76,7 @@ async function textsOf(name: string): Promise<string[]> {
 const objectsOf = (texts: readonly string[]) =>
   texts.flatMap((text) => parseAllDocuments(text).map((document) => document.toJS() as KubeObject));
 
-/** What the programs of all Pods of the namespace have printed. */
+/** Returns the output of the Runs on all Pods in the namespace. */
 async function printed(namespace: string): Promise<string> {
   // A Pod that is not ready yet has printed nothing.
   const args = [
@@ -88,9 +95,10 @@ async function printed(namespace: string): Promise<string> {
 }
 
 const entries = await readdir(folder, { withFileTypes: true });
-// The repository of the one is on this machine, which Pods of another cluster need not reach.
+// These examples use servers on this machine, which the Pods of an external cluster may not be able to reach.
+const needsServer = ["private-repository", "s3-artifacts"];
 const names = entries
-  .filter((entry) => entry.isDirectory() && (ownCluster || entry.name !== "private-repository"))
+  .filter((entry) => entry.isDirectory() && (ownCluster || !needsServer.includes(entry.name)))
   .map(({ name }) => name);
 
 test.concurrent.each(names)("example %s", { timeout: 180_000 }, async (name) => {
@@ -101,17 +109,19 @@ test.concurrent.each(names)("example %s", { timeout: 180_000 }, async (name) => 
     name === "private-repository"
       ? await startGitServer({ ...exampleRepository, host: await nodeAddress() })
       : undefined;
-  const written = await textsOf(name);
-  const texts = server === undefined ? written : written.map((text) => withRepository(text, server));
+  await using s3 = name === "s3-artifacts" ? await startVersitygw(await nodeAddress()) : undefined;
+  let texts = await textsOf(name);
+  if (server) texts = texts.map((text) => withRepository(text, server));
+  if (s3) texts = texts.map((text) => withBucket(text, s3));
   const objects = objectsOf(texts);
   const claims = objects.filter(({ kind }) => kind === "PersistentVolumeClaim");
-  // The class that nobody names.
+  // The claims of the examples do not specify a storage class.
   await using _ = claims[0] && (await volumeFor(namespace.name, claims[0].metadata.name, { storageClassName: "" }));
   await apply(texts.join("\n---\n"), namespace.name);
 
   const named = (wanted: string) => objects.filter(({ kind }) => kind === wanted).map(({ metadata }) => metadata.name);
   const given = named("WorkflowRun");
-  // What an example does not start itself is started as `krt workflow run` does.
+  // If the example has no WorkflowRun, start its Workflows, as `krt workflow run` does.
   const started = given.length > 0 ? [] : named("Workflow");
   for (const workflow of started) {
     await client.of(workflowRuns).create({
@@ -120,6 +130,13 @@ test.concurrent.each(names)("example %s", { timeout: 180_000 }, async (name) => 
     });
   }
   const ref = (one: string) => ({ metadata: { name: one, namespace: namespace.name } });
+  // Sessions and functions do not end on their own, so drain them once they are ready.
+  for (const { metadata, spec } of objects.filter((object): object is Run => object.kind === "Run")) {
+    if (spec.mode?.session === undefined && spec.mode?.function === undefined) continue;
+    const run = ref(metadata.name).metadata;
+    await until(client, runs, run, ({ status }) => status?.phase === "Ready", 150_000);
+    await client.of(runs).patch(run, { spec: { termination: { mode: "Drain" } } });
+  }
   const ends: Promise<Run | WorkflowRun>[] = [
     ...named("Run").map((name) => finished(client, ref(name) as Run, 150_000)),
     ...[...given, ...started].map((one) =>
@@ -134,7 +151,7 @@ test.concurrent.each(names)("example %s", { timeout: 180_000 }, async (name) => 
   for (const line of ending.prints) expect(text.split("\n")).toContain(line);
 });
 
-test("the example of actions: every wish is fulfilled, and the run is what was asked for", async () => {
+test("every WorkflowAction of the actions example is applied and has its effect", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("wishes");
   await apply(await patientExample(), namespace.name);
@@ -148,7 +165,7 @@ test("the example of actions: every wish is fulfilled, and the run is what was a
   });
 });
 
-test("the endings are those of examples that exist", () => {
+test("every expectation belongs to an existing example", () => {
   const all = entries.map(({ name }) => name);
   expect(all).toEqual(expect.arrayContaining(Object.keys(endings)));
 });

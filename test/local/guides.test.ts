@@ -1,14 +1,11 @@
-/** Commands of the guides and examples, as processes: they do what the guides say. */
+/** Runs the commands of the quick start and the examples as processes, and checks their output. */
 import { mkdir, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import {
-  exampleRepository,
-  type GitServer,
-  startGitServer,
-  withRepository,
-} from "../integration/support/git-server.ts";
+import { exampleRepository, startGitServer, withRepository } from "../integration/support/git-server.ts";
 import { krt, root, steady, workDirectory } from "../integration/support/krt.ts";
+import { withBucket } from "../support/s3/example.ts";
+import { startVersitygw } from "../support/s3/versitygw.ts";
 import { readGuide } from "./support/guide.ts";
 
 const quickStart = await readFile(join(root, "docs/quick-start.md"), "utf8");
@@ -24,7 +21,7 @@ beforeAll(async () => {
 
 afterAll(() => rm(directory, { recursive: true, force: true }));
 
-/** Arguments of `krt` in a command as people type it. */
+/** Returns the arguments that a command line passes to `krt`. */
 function argumentsOf(command: string): string[] {
   const script = /^npm run (\w+)$/.exec(command)?.[1];
   const [, args] =
@@ -49,7 +46,7 @@ test.each(commands.filter(({ setup }) => !setup))("quick start: $command", async
   for (const text of shown) expect(steady(`${out}${err}`)).toContain(steady(text));
 });
 
-/** What each example comes to. */
+/** The expected output of each example. */
 const examples: Record<string, readonly RegExp[]> = {
   "run-bash": [/^hello \| Hello, world, from Run hello$/m, /^✔ hello {2}Succeeded/m],
   "run-python": [/^primes \| 25 primes below 100$/m, /^✔ primes {2}Succeeded .*\n {3}largest = 97$/m],
@@ -63,7 +60,7 @@ const examples: Record<string, readonly RegExp[]> = {
     /^patient \| attempt 2 was quick$/m,
     /^✔ patient {2}Succeeded .* attempt 2$/m,
   ],
-  // What a quick Run prints may be seen before it is seen to run.
+  // The output of a short Run can appear before its Running phase is reported.
   affinity: [
     /^noisy \| done with the noise$[\s\S]*^quiet Running$/m,
     /^noisy \| done with the noise$[\s\S]*^quiet \| now it is calm$/m,
@@ -103,29 +100,34 @@ const examples: Record<string, readonly RegExp[]> = {
     /^publish\/upload \| spelling is fine$/m,
     /^✔ site-\w+ {2}Succeeded .* 4\/4 jobs$/m,
   ],
+  schedule: [/^backup\/dump \| backed up staging$/m],
+  "s3-artifacts": [/^download\/read \| stored in the bucket$/m],
   "data-sharing": [/^deploy\/verify-artifact \| artifact verified$/m, /dist\.tgz {2}\d+ B {2}sha256:[0-9a-f]{64}$/m],
 };
 
-/** @returns the directory of the example as a reader would change it for the server */
-async function privateExample(name: string, server: GitServer): Promise<string> {
-  const text = await readFile(join(root, "examples", name, "run.yaml"), "utf8");
+/** Copies an example with the edit that a reader would make, and returns the directory of the copy. */
+async function editedExample(name: string, file: string, edit: (text: string) => string): Promise<string> {
+  const text = await readFile(join(root, "examples", name, file), "utf8");
   await mkdir(join(directory, name));
-  await writeFile(join(directory, name, "run.yaml"), withRepository(text, server));
+  await writeFile(join(directory, name, file), edit(text));
   return join(directory, name);
 }
 
-/** Examples of what a local cluster does not have; they are run on a real one. */
-const forClusters = ["workspace-permissions"];
+/** Examples that `krt local run` cannot run. test/cluster/examples.test.ts runs all of them, and tasks.test.ts the last two. */
+const forClusters = ["workspace-permissions", "session", "function"];
 
 test.each(Object.entries(examples))("example %s", async (name, texts) => {
   await using server = name === "private-repository" ? await startGitServer(exampleRepository) : undefined;
-  const example = server === undefined ? `examples/${name}` : await privateExample(name, server);
+  await using s3 = name === "s3-artifacts" ? await startVersitygw() : undefined;
+  let example = `examples/${name}`;
+  if (server) example = await editedExample(name, "run.yaml", (text) => withRepository(text, server));
+  if (s3) example = await editedExample(name, "workflow.yaml", (text) => withBucket(text, s3));
   const { code, out, err, left } = await krt(["local", "run", example, "--follow"]);
   expect({ code, err, left }, out).toEqual({ code: 0, err: "", left: { directories: [], processes: [] } });
   for (const text of texts) expect(out).toMatch(text);
 });
 
-test("every example is tested, is in the index, and says at its beginning what it shows", async () => {
+test("every example is tested, is listed in the index, and starts with a comment", async () => {
   const entries = await readdir(join(root, "examples"), { withFileTypes: true });
   const names = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
   expect(names.sort()).toEqual([...Object.keys(examples), ...forClusters].sort());
@@ -136,7 +138,7 @@ test("every example is tested, is in the index, and says at its beginning what i
     const [first = ""] = files.sort();
     const text = await readFile(join(root, "examples", name, first), "utf8");
     expect(text).toMatch(/^# \S/);
-    // The workflow of the specification stands as it is there; its Runtime has the words.
+    // The data-sharing workflow is copied unchanged from the specification, so only its Runtime has a comment.
     if (name !== "data-sharing" && !forClusters.includes(name))
       expect(text).toContain(`#   npx --no -- krt local run examples/${name} --follow\n`);
   }

@@ -1,20 +1,20 @@
-/** A command of a guide, with the files that were written before it, and what the guide says about its end. */
+/** A command in a guide, with the files that the guide creates before it and the expected result. */
 export interface GuideCommand {
   readonly command: string;
   /** Contents by path. */
   readonly files: Readonly<Record<string, string>>;
   readonly exit: number;
-  /** Texts that its output holds, as the guide shows them. */
+  /** Strings that the output must contain. */
   readonly shown: readonly string[];
-  /** It prepares the machine, and is not for a test to run. */
+  /** Whether the command only prepares the machine. Tests do not run such commands. */
   readonly setup: boolean;
 }
 
 const fence = /^```(\w+)([^\n]*)\n([\s\S]*?)^```$/gm;
 
 /**
- * The commands of a Markdown text in their order. Blocks are told apart by their first line: `yaml PATH` is a file, `sh` a command
- * (`exit=N` when it does not end with 0, `setup` when it only prepares the machine), `text` what the command before it shows.
+ * Returns the commands of a Markdown page in order. The info string of a code block gives its role: `yaml PATH` is a file, `sh` is a
+ * command, and `text` is the output of the preceding command. `sh exit=N` expects exit code N, and `sh setup` only prepares the machine.
  */
 export function readGuide(markdown: string): GuideCommand[] {
   const commands: { -readonly [K in keyof GuideCommand]: GuideCommand[K] }[] = [];
@@ -27,7 +27,7 @@ export function readGuide(markdown: string): GuideCommand[] {
       const exit = Number(/exit=(\d+)/.exec(words)?.[1] ?? 0);
       commands.push({ command: body.trim(), files, exit, shown: [], setup: words === "setup" });
     } else if (language === "text" && last !== undefined) last.shown = [...last.shown, body];
-    else throw new Error(`a block of the guide is neither a file nor a command nor output: ${language} ${info}`);
+    else throw new Error(`this code block is not a file, a command or output: ${language} ${info}`);
   }
   return commands;
 }

@@ -1,9 +1,8 @@
-# What runs is ended, and what cleans up may.
+# Cancels the running steps, and skips the cleanup jobs.
 apiVersion: kruntimes.io/v1alpha1
 kind: WorkflowAction
 metadata:
   generateName: rollout-
 spec:
   workflowRef: { name: rollout }
-  action: Stop
-  stop: { message: wrong branch }
+  action: Terminate

@@ -1,4 +1,4 @@
-# One gate fails with this message; the run goes on by the rules for failures.
+# Fails the `deploy/approve` gate with a message. The WorkflowRun handles this like any other failed step.
 apiVersion: kruntimes.io/v1alpha1
 kind: WorkflowAction
 metadata:

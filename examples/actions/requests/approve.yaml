@@ -1,4 +1,4 @@
-# Opens one gate, with an answer of one's own.
+# Opens the `deploy/approve` gate, and sets its `environment` output to `production`.
 apiVersion: kruntimes.io/v1alpha1
 kind: WorkflowAction
 metadata:

@@ -1,8 +1,8 @@
-# What runs is ended, and nothing cleans up.
+# Suspends the WorkflowRun. Running steps continue, but no new steps start.
 apiVersion: kruntimes.io/v1alpha1
 kind: WorkflowAction
 metadata:
   generateName: rollout-
 spec:
   workflowRef: { name: rollout }
-  action: Terminate
+  action: Suspend

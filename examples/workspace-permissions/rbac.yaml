@@ -1,7 +1,8 @@
-# Who may use which workspace. Everybody in the group `developers` may create Runs; ann may use the workspace `reports`, and whoever is
-# in the group `release` may use every workspace. Of all others a Run that names a workspace is refused when it is created.
+# Controls who can use each workspace. Members of the group `developers` can create Runs. The user `ann` can use the workspace
+# `reports`, and members of the group `release` can use every workspace. If any other developer creates a Run that refers to a
+# workspace, the Run is rejected.
 #
-# These are rights of Kubernetes (RBAC), so this example needs a cluster:
+# This example uses Kubernetes RBAC, so it does not work on a local cluster:
 #
 #   kubectl apply -n my-team -f examples/workspace-permissions
 #   kubectl delete -n my-team run report
@@ -23,7 +24,7 @@ spec:
   runtime: bash
   mode: RuntimePodLocal
 ---
-# To create Runs and see what becomes of them. It says nothing of workspaces.
+# Allows creating, reading and deleting Runs. It does not grant access to any workspace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -33,7 +34,7 @@ rules:
     resources: [runs]
     verbs: [create, get, list, watch, delete]
 ---
-# To use one workspace, by its name.
+# Allows using the workspace `reports`.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -44,7 +45,7 @@ rules:
     verbs: [use]
     resourceNames: [reports]
 ---
-# To use every workspace of the namespace.
+# Allows using every workspace in the namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

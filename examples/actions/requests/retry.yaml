@@ -1,4 +1,4 @@
-# A run that has ended goes on: this job again, and what waits for it.
+# Restarts a finished WorkflowRun. The `deploy` job and the jobs that depend on it run again.
 apiVersion: kruntimes.io/v1alpha1
 kind: WorkflowAction
 metadata:

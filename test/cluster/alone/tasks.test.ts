@@ -1,0 +1,56 @@
+/**
+ * Follows the task pages that need Kubernetes. The install page replaces the shared installation, so this file runs alone.
+ * The test cluster has no Docker and no registry, so images from `npm run cluster:images` stand in for the images that a reader pushes.
+ */
+import { join } from "node:path";
+import { afterAll, beforeAll, inject, test } from "vitest";
+import { keys, startVersitygw } from "#test/support/s3/versitygw.ts";
+import { PageShell, readTaskPage } from "#test/support/task-page.ts";
+import { installPlatform, platformNamespace, platformValues, release, small } from "../platform.ts";
+import { helm, image, nodeAddress, testNamespace } from "../support.ts";
+import { ownCluster } from "../volumes.ts";
+
+beforeAll(() => installPlatform());
+afterAll(() => installPlatform());
+
+const openShell = (env: Readonly<Record<string, string>> = {}) =>
+  PageShell.open(
+    { kubectl: join(inject("programs"), "kubectl"), helm: join(inject("programs"), "helm") },
+    { KUBECONFIG: inject("kubeconfig"), ...env },
+  );
+
+test("task page own-image", { timeout: 300_000 }, async () => {
+  await using namespace = await testNamespace("own-image");
+  await using shell = await openShell();
+  // Like the image on the page, the bash image is Debian with jq.
+  const replacements = { "my-team": namespace.name, "registry.example.com/platform/tools:1": image("kruntimes-bash") };
+  await shell.follow(await readTaskPage("own-image", replacements));
+});
+
+// The S3 server runs on this machine, which the Pods of an external cluster may not be able to reach.
+test.runIf(ownCluster)("task page s3-artifacts", { timeout: 300_000 }, async () => {
+  await using server = await startVersitygw(await nodeAddress());
+  await using namespace = await testNamespace("s3-page");
+  await using shell = await openShell(keys);
+  const replacements = { "my-team": namespace.name, "https://s3.example.com": server.endpoint };
+  await shell.follow(await readTaskPage("s3-artifacts", replacements));
+});
+
+test("task page install", { timeout: 600_000 }, async () => {
+  await using namespace = await testNamespace("install-page");
+  await using shell = await openShell();
+  // The default resource requests do not fit on a small test machine. The images come from the commands on the page.
+  const runtime = { replicas: 1, resources: small };
+  await shell.writeFile("platform.json", JSON.stringify({ ...(await platformValues()), image: undefined }));
+  await shell.writeFile("runtimes.json", JSON.stringify({ runtimes: { bash: runtime, python: runtime } }));
+  const steps = await readTaskPage("install", {
+    "registry.example.com/platform": inject("imagePrefix"),
+    "TAG=0.1.0": "TAG=test",
+    "my-team": namespace.name,
+    "helm install kruntimes ": `helm install ${release} --values platform.json `,
+    "--namespace kruntimes --create-namespace --wait": `--namespace ${platformNamespace} --create-namespace --wait`,
+    "helm install runtimes ": "helm install runtimes --values runtimes.json ",
+  });
+  await helm(["uninstall", release, "-n", platformNamespace, "--wait"]);
+  await shell.follow(steps);
+});
