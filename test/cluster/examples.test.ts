@@ -153,7 +153,7 @@ test.concurrent.each(names)("example %s", { timeout: 180_000 }, async (name) => 
 
 test("every WorkflowAction of the actions example is applied and has its effect", async () => {
   const client = adminClient();
-  await using namespace = await testNamespace("wishes");
+  await using namespace = await testNamespace("actions");
   await apply(await patientExample(), namespace.name);
   const ref = (name: string) => ({ namespace: namespace.name, name });
   await playWishes({
