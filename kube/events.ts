@@ -109,17 +109,17 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
     const { event } = item;
     const { name, namespace } = event.metadata;
     const count = item.count;
-    const told = { count, lastObservedTime: timestamp(item.lastAt) };
+    const seriesUpdate = { count, lastObservedTime: timestamp(item.lastAt) };
     if (item.sentCount === 0) {
       // Repetitions that came before the first delivery are part of it.
-      await api.create(count > 1 ? { ...event, series: told } : event);
+      await api.create(count > 1 ? { ...event, series: seriesUpdate } : event);
     } else {
       try {
-        await api.patch({ name, namespace }, { series: told });
+        await api.patch({ name, namespace }, { series: seriesUpdate });
       } catch (error) {
         if (!isNotFound(error)) throw error;
         // Events expire in the API server, after an hour as a rule.
-        await api.create({ ...event, series: told });
+        await api.create({ ...event, series: seriesUpdate });
       }
     }
     item.sentCount = count;

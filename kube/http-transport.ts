@@ -1,3 +1,4 @@
+import type { TlsMaterial } from "#kube/transport.ts";
 import { type Dispatcher, Pool } from "undici";
 import { type CallLimit, callLimit } from "#kube/call-limit.ts";
 import { statusError } from "#kube/http-status.ts";
@@ -15,18 +16,6 @@ import {
 } from "#kube/transport.ts";
 import { warningsIn } from "#kube/warnings.ts";
 import { maxFailureBytes, tooLarge, type WholeAnswer, wholeAnswer } from "#kube/whole-answer.ts";
-
-export interface TlsMaterial {
-  /** PEM of the authorities that are trusted; default those of Node. */
-  readonly ca?: string | undefined;
-  /** PEM of our certificate and its key. */
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-  /** Name to verify instead of the host of the URL. */
-  readonly servername?: string | undefined;
-  /** False accepts any server certificate. */
-  readonly rejectUnauthorized?: boolean | undefined;
-}
 
 /** How we show who we are, at one moment. */
 export interface Credentials {

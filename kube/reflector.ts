@@ -178,10 +178,10 @@ export class Reflector<T extends KubeObject> {
     if (signal.aborted) own.abort();
 
     const begun = clock.monotonic();
-    let heard = begun;
+    let lastReceivedAt = begun;
     let silent = false;
     const checkIdle = () => {
-      const left = heard + idleMs - clock.monotonic();
+      const left = lastReceivedAt + idleMs - clock.monotonic();
       if (left <= 0) {
         silent = true;
         own.abort();
@@ -203,7 +203,7 @@ export class Reflector<T extends KubeObject> {
       this.#stats.watching = true;
       for await (const event of stream) {
         if (own.signal.aborted) break;
-        heard = clock.monotonic();
+        lastReceivedAt = clock.monotonic();
         this.#apply(event);
       }
       if (signal.aborted) return;

@@ -149,3 +149,15 @@ export function failure(code: number, reason: string, message: string, details?:
     ...(details === undefined ? {} : { details }),
   };
 }
+
+export interface TlsMaterial {
+  /** PEM of the authorities that are trusted; default those of Node. */
+  readonly ca?: string | undefined;
+  /** PEM of our certificate and its key. */
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  /** Name to verify instead of the host of the URL. */
+  readonly servername?: string | undefined;
+  /** False accepts any server certificate. */
+  readonly rejectUnauthorized?: boolean | undefined;
+}

@@ -2,7 +2,7 @@ import type { createConnection } from "node:net";
 import type { Duplex } from "node:stream";
 import { WebSocket } from "ws";
 import { statusError } from "#kube/http-status.ts";
-import type { TlsMaterial } from "#kube/http-transport.ts";
+import type { TlsMaterial } from "#kube/transport.ts";
 import { throughProxy } from "#kube/proxy.ts";
 import { type MessageSocket, SocketClosedError, TransportError } from "#kube/transport.ts";
 

@@ -106,14 +106,14 @@ export class WorkQueue {
     if (item === undefined) {
       const fresh: Item = { key, priority, due, order: 0, state: "delayed" };
       this.#items.set(key, fresh);
-      this.#place(fresh);
+      this.#enqueue(fresh);
       return;
     }
     const sooner = due < item.due;
     const higher = priority > item.priority;
     if (sooner) item.due = due;
     if (higher) item.priority = priority;
-    if ((item.state === "delayed" && (sooner || higher)) || (item.state === "ready" && higher)) this.#place(item);
+    if ((item.state === "delayed" && (sooner || higher)) || (item.state === "ready" && higher)) this.#enqueue(item);
   }
 
   /** Adds `key` after its back-off, which grows with each call until {@link forget}; returns the delay in ms. */
@@ -153,7 +153,7 @@ export class WorkQueue {
   done(key: string): void {
     if (!this.#processing.delete(key)) return;
     const item = this.#items.get(key);
-    if (item !== undefined) this.#place(item);
+    if (item !== undefined) this.#enqueue(item);
     this.#settleDrains();
   }
 
@@ -192,7 +192,7 @@ export class WorkQueue {
   }
 
   /** Puts an item where it belongs now; an older position of it in a heap becomes void by its order. */
-  #place(item: Item): void {
+  #enqueue(item: Item): void {
     if (item.state === "ready") this.#depth--;
     if (this.#processing.has(item.key)) {
       item.state = "dirty";
@@ -258,7 +258,7 @@ export class WorkQueue {
     const now = this.#clock.monotonic();
     for (let first = this.#firstDelayed(); first !== undefined && first.due <= now; first = this.#firstDelayed()) {
       this.#delayed.pop();
-      this.#place(first.item);
+      this.#enqueue(first.item);
     }
     this.#armTimer();
   }

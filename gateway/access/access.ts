@@ -9,7 +9,7 @@ import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import { Memo } from "./memo.ts";
 
 /** What the routes of the gateway ask for. Reading a Run includes none of them. */
-const rights = {
+const permissions = {
   call: { verb: "call", group, version },
   list: { verb: "list", group, version },
   // The same as through the API server.
@@ -18,7 +18,7 @@ const rights = {
   "connect to": { verb: "create", group: sessionsGroup, version: sessionsVersion, subresource: "session" },
 } as const;
 
-export type RunVerb = keyof typeof rights;
+export type RunVerb = keyof typeof permissions;
 
 /** So long a yes holds, in milliseconds: a right that was taken away is forgotten within seconds. */
 const yesMs = 5000;
@@ -38,7 +38,7 @@ export class AccessControl {
   readonly #transport: Transport;
   readonly #authenticate: Authenticate;
   readonly #users: Memo<Requester | undefined>;
-  readonly #rights: Memo<string | undefined>;
+  readonly #permissions: Memo<string | undefined>;
   /** Hashes of the tokens that passed their last review, oldest first. */
   readonly #accepted = new Set<string>();
   readonly #newTokenReviews = new ConnectionLimiter("reviews of new tokens", maxNewTokenReviews, maxNewTokenReviews);
@@ -47,7 +47,7 @@ export class AccessControl {
     this.#transport = deps.transport;
     this.#authenticate = deps.authenticate;
     this.#users = new Memo(deps.clock, maxEntries);
-    this.#rights = new Memo(deps.clock, maxEntries);
+    this.#permissions = new Memo(deps.clock, maxEntries);
   }
 
   /**
@@ -84,16 +84,16 @@ export class AccessControl {
     const { namespace, name } = object;
     const key = JSON.stringify([verb, namespace, name, user]);
     const ttl = (why: string | undefined) => (why === undefined ? yesMs : noMs);
-    const refusal = await this.#rights.get(key, ttl, async () => {
-      const attributes = { ...rights[verb], resource: "runs", ...object };
+    const refusal = await this.#permissions.get(key, ttl, async () => {
+      const attributes = { ...permissions[verb], resource: "runs", ...object };
       const answer = await reviewAccess(this.#transport, user, attributes, reviewTimeoutMs);
       return answer.allowed ? undefined : answer.why;
     });
     if (refusal === undefined) return;
     const what = name === undefined ? `runs in ${namespace}` : `Run ${namespace}/${name}`;
-    const right = rights[verb];
-    const resource = `runs.${right.group}${"subresource" in right ? `/${right.subresource}` : ""}`;
-    const message = `${user.username} may not ${verb} ${what}: this requires the verb ${right.verb} on ${resource}`;
+    const permission = permissions[verb];
+    const resource = `runs.${permission.group}${"subresource" in permission ? `/${permission.subresource}` : ""}`;
+    const message = `${user.username} may not ${verb} ${what}: this requires the verb ${permission.verb} on ${resource}`;
     throw new StatusError(failure(403, "Forbidden", refusal === "" ? message : `${message} (${refusal})`));
   }
 }

@@ -52,7 +52,7 @@ export class FunctionPlaces {
    * @throws StatusError 404 when there is none of that name, 409 when it is not ready
    */
   async find(namespace: string, name: string): Promise<FunctionEndpoint> {
-    const known = placeOf(this.#ready.get(`${namespace}/${name}`));
+    const known = endpointOf(this.#ready.get(`${namespace}/${name}`));
     if (known !== undefined) return known;
     // It may be so new that the watch has not told of it; otherwise this says what is the matter.
     const run = await orNothing(this.#client.of(runs).get({ namespace, name }));
@@ -63,8 +63,8 @@ export class FunctionPlaces {
           : `Run "${name}" is not a function`;
       throw new StatusError(failure(404, "NotFound", what, { name, group, kind: runs.plural }));
     }
-    const place = placeOf(run);
-    if (place !== undefined) return place;
+    const target = endpointOf(run);
+    if (target !== undefined) return target;
     const { phase = "Pending", message } = run.status ?? {};
     const text = `function ${name} is not accepting calls: it is ${phase}${message ? ` (${message})` : ""}`;
     throw new StatusError(failure(409, "Conflict", text));
@@ -82,7 +82,7 @@ export class FunctionPlaces {
   }
 }
 
-function placeOf(run: Run | undefined): FunctionEndpoint | undefined {
+function endpointOf(run: Run | undefined): FunctionEndpoint | undefined {
   if (run?.spec.mode?.function === undefined || run.status?.phase !== "Ready") return undefined;
   const agent = servingAgent(run);
   return agent && { runUid: run.metadata.uid, agent };

@@ -44,7 +44,7 @@ export interface Collection {
   readonly mode: "task" | "session";
   /** What `?wait=` waits for. */
   until(run: Run): boolean;
-  end(name: string, place: { readonly client: Client; readonly namespace: string }): Promise<Run>;
+  end(name: string, scope: { readonly client: Client; readonly namespace: string }): Promise<Run>;
 }
 
 /** POST, GET and DELETE below `/tasks` or `/sessions`. */
@@ -108,7 +108,7 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
   const asCaller = asCallerOf(deps);
   addCollection(
     gateway,
-    { mode: "task", until: hasEnded, end: (name, place) => cancelRun(name, "cancelled through the gateway", place) },
+    { mode: "task", until: hasEnded, end: (name, scope) => cancelRun(name, "cancelled through the gateway", scope) },
     deps,
   );
 
@@ -147,15 +147,15 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
 /** Creates the Run, or finds the one that an earlier request with the same key has created. */
 async function submit(
   wanted: Unnamed<Run>,
-  place: { readonly client: Client; readonly namespace: string },
+  scope: { readonly client: Client; readonly namespace: string },
 ): Promise<{ readonly run: Run; readonly isNew: boolean }> {
   try {
-    return { run: await createRun(wanted, place), isNew: true };
+    return { run: await createRun(wanted, scope), isNew: true };
   } catch (error) {
     const { name } = wanted.metadata;
     // The API server checks the quota before the name, and the earlier request may have used up the quota.
     if (name === undefined || !(isAlreadyExists(error) || isOverQuota(error))) throw error;
-    const run = await orNothing(place.client.of(runs).get({ name, namespace: place.namespace }));
+    const run = await orNothing(scope.client.of(runs).get({ name, namespace: scope.namespace }));
     if (run === undefined) throw error;
     checkRepeated(run, wanted);
     return { run, isNew: false };

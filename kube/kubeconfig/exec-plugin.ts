@@ -13,7 +13,7 @@ export interface ExecCredential {
 }
 
 /** How long a plug-in may take, in milliseconds: it may wait for somebody who logs in with a browser. */
-const patienceMs = 10 * 60_000;
+const pluginTimeoutMs = 10 * 60_000;
 
 /** What a plug-in prints is a token and a certificate; more than this is something else. */
 const maxOutputBytes = 1024 * 1024;
@@ -113,7 +113,7 @@ function outputOf(
     const child = spawn(command, args, {
       env,
       stdio: [interactive ? "inherit" : "ignore", "pipe", "inherit"],
-      timeout: patienceMs,
+      timeout: pluginTimeoutMs,
     });
     const parts: Buffer[] = [];
     let bytes = 0;

@@ -53,7 +53,7 @@ export async function publishEndpoint(
 /** @throws Error when the agent has not told it yet */
 export async function publishedEndpoint(client: Client, { namespace, name, uid }: AgentPod): Promise<RunEndpoint> {
   const lease = await orNothing(client.of(leases).get({ namespace, name }));
-  const told = lease?.spec?.holderIdentity === uid ? lease.metadata.annotations?.[annotations.endpoint] : undefined;
-  if (told === undefined) throw new Error(`the agent of Pod ${name} has not published its address yet`);
-  return JSON.parse(told) as RunEndpoint;
+  const endpointJson = lease?.spec?.holderIdentity === uid ? lease.metadata.annotations?.[annotations.endpoint] : undefined;
+  if (endpointJson === undefined) throw new Error(`the agent of Pod ${name} has not published its address yet`);
+  return JSON.parse(endpointJson) as RunEndpoint;
 }

@@ -25,17 +25,17 @@ export interface SessionRequest {
 export class SessionRelay {
   readonly #client: Client;
   readonly #link: AgentLink;
-  readonly #seats: ConnectionLimiter;
+  readonly #limiter: ConnectionLimiter;
   readonly #open = new Set<() => void>();
 
   constructor(client: Client, link: AgentLink, { connections, share } = defaultLimits) {
     this.#client = client;
     this.#link = link;
-    this.#seats = new ConnectionLimiter("session connections", connections, share);
+    this.#limiter = new ConnectionLimiter("session connections", connections, share);
   }
 
   get connections(): number {
-    return this.#seats.taken;
+    return this.#limiter.taken;
   }
 
   /**
@@ -43,7 +43,7 @@ export class SessionRelay {
    * @throws StatusError 400, 404, 409, 426, 429, 503
    */
   async relay(asked: SessionRequest, takeOver: () => Duplex): Promise<void> {
-    const leave = this.#seats.take(asked.user);
+    const leave = this.#limiter.take(asked.user);
     const { agent, accept } = await this.#upgrade(asked).catch((error: unknown) => {
       leave();
       throw error;

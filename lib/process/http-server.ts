@@ -3,9 +3,11 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createTlsServer, type Server as TlsServer } from "node:https";
 import { clip } from "#api/text.ts";
 import type { Logger } from "#kube/ports.ts";
-import { contextOf, serving } from "#process/server-lifecycle.ts";
+import { contextOf, type HttpServer, type KeyPair, serving } from "#process/server-lifecycle.ts";
 import { type BodyShare, ByteBudget } from "./byte-budget.ts";
 import { evictUnprotected, keepAliveMs, patience } from "./server-limits.ts";
+
+export type { HttpServer, KeyPair };
 
 export interface HttpRequest {
   /** Without the query. */
@@ -28,17 +30,6 @@ export interface HttpAnswer {
 /** `GET /path` or `POST /path` to what answers it. */
 export type Routes = Readonly<Record<string, (request: HttpRequest) => HttpAnswer | Promise<HttpAnswer>>>;
 
-export interface KeyPair {
-  /** PEM. */
-  readonly cert: string;
-  readonly key: string;
-  /**
-   * PEM of the authority of the callers' certificates. With one, nobody without such a certificate is answered; whether callers need
-   * one is settled when serving begins.
-   */
-  readonly clientCa?: string;
-}
-
 export interface ServeOptions {
   readonly routes: Routes;
   readonly logger: Logger;
@@ -54,14 +45,6 @@ export interface ServeOptions {
   readonly bodyRoomBytes?: number;
   /** Connections at a time; default 200. Those without a complete request in progress are closed to make room. */
   readonly connections?: number;
-}
-
-export interface HttpServer {
-  readonly port: number;
-  /** New connections are made with this pair; those that are open keep theirs. */
-  useKeyPair(pair: KeyPair): void;
-  /** Takes no new connections, lets answers under way be completed, and resolves when all are closed. */
-  close(): Promise<void>;
 }
 
 /** A request that is not read to its end. */
@@ -80,7 +63,7 @@ const slowestReaderMs = 30_000;
 /** A small HTTP server for probes, metrics and admission reviews: exact paths, whole bodies. */
 export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
   const { routes, logger, tls, maxBodyBytes = 0 } = options;
-  const room = new ByteBudget(options.bodyRoomBytes ?? 2 * maxBodyBytes);
+  const bodyBudget = new ByteBudget(options.bodyRoomBytes ?? 2 * maxBodyBytes);
   let closing = false;
   const listener = (request: IncomingMessage, response: ServerResponse) => {
     answerTo(request, response).then(
@@ -112,7 +95,7 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
     }
     const gone = new AbortController();
     response.on("close", () => gone.abort("closed")); // without a reason it would build an exception each time
-    const share = room.open();
+    const share = bodyBudget.open();
     response.on("close", share.free);
     const body = await readBody(request, maxBodyBytes, share);
     protect(response);
@@ -139,7 +122,7 @@ const demandOf = ({ clientCa }: KeyPair) =>
 const tooLarge = (maxBytes: number) =>
   new RefusedBody({ status: 413, body: `the request is larger than ${maxBytes} bytes\n` });
 
-const noRoom = () =>
+const budgetExhausted = () =>
   new RefusedBody({
     status: 503,
     body: "too many large requests are in progress; try again in a moment\n",
@@ -154,7 +137,7 @@ async function readBody(request: IncomingMessage, maxBytes: number, share: BodyS
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     size += chunk.length;
     if (size > maxBytes) throw tooLarge(maxBytes);
-    if (!share.grow(chunk.length)) throw noRoom();
+    if (!share.grow(chunk.length)) throw budgetExhausted();
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString("utf8");

@@ -4,7 +4,6 @@ import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Server as TlsServer } from "node:tls";
 import type { Logger } from "#kube/ports.ts";
-import type { HttpServer, KeyPair } from "./http-server.ts";
 import { connectionsEnd, limitConnections } from "./server-limits.ts";
 
 export const contextOf = ({ cert, key, clientCa }: KeyPair) => ({
@@ -45,4 +44,23 @@ export async function serving(server: Server, life: Life): Promise<HttpServer> {
       return closed;
     },
   };
+}
+
+export interface KeyPair {
+  /** PEM. */
+  readonly cert: string;
+  readonly key: string;
+  /**
+   * PEM of the authority of the callers' certificates. With one, nobody without such a certificate is answered; whether callers need
+   * one is settled when serving begins.
+   */
+  readonly clientCa?: string;
+}
+
+export interface HttpServer {
+  readonly port: number;
+  /** New connections are made with this pair; those that are open keep theirs. */
+  useKeyPair(pair: KeyPair): void;
+  /** Takes no new connections, lets answers under way be completed, and resolves when all are closed. */
+  close(): Promise<void>;
 }

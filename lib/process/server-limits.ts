@@ -16,7 +16,7 @@ export const patience = {
 } as const satisfies ServerOptions & TlsOptions;
 
 /** After so long the loss of connections is told again, in milliseconds. */
-const toldAgainMs = 60_000;
+const warningIntervalMs = 60_000;
 
 /**
  * Bounds the connections of a server, and with them its memory. When there are too many, a new one is closed at once, and idle ones
@@ -24,15 +24,15 @@ const toldAgainMs = 60_000;
  */
 export function limitConnections(server: Server | TlsServer, connections: number, logger: Logger): void {
   server.maxConnections = connections;
-  let told = false;
+  let hasWarned = false;
   server.on("drop", () => {
     server.closeIdleConnections();
-    if (told) return;
-    told = true;
+    if (hasWarned) return;
+    hasWarned = true;
     logger.warn("rejected a connection: too many open connections", { connections });
     setTimeout(() => {
-      told = false;
-    }, toldAgainMs).unref();
+      hasWarned = false;
+    }, warningIntervalMs).unref();
   });
 }
 

@@ -1,12 +1,12 @@
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import type { StoreAccess, StoreDescriptor } from "./descriptor.ts";
-import { filesystemPlace } from "./filesystem/descriptor.ts";
-import { s3Place } from "./s3/descriptor.ts";
+import { filesystemDescriptor } from "./filesystem/descriptor.ts";
+import { s3Descriptor } from "./s3/descriptor.ts";
 
 /** All drivers that a Runtime can name. */
 export const places: Readonly<Record<ArtifactStoreSpec["driver"], StoreDescriptor>> = {
-  Filesystem: filesystemPlace,
-  S3: s3Place,
+  Filesystem: filesystemDescriptor,
+  S3: s3Descriptor,
 };
 
 /** What the agent of a Runtime needs to reach its store; undefined without one. */

@@ -62,13 +62,13 @@ async function admitLater(
 
 function refuse(violations: readonly Violation[] | undefined, kind: Kind, name: string): void {
   if (violations === undefined || violations.length === 0) return;
-  const said = (code: Violation["code"]) => {
+  const messagesWithCode = (code: Violation["code"]) => {
     const texts = violations.filter((violation) => violation.code === code).map(({ message }) => message);
     return texts.length === 0 ? undefined : texts.join("; ");
   };
-  const denied = said(403);
+  const denied = messagesWithCode(403);
   if (denied !== undefined) throw forbiddenRequest(kind, name, denied);
-  const unknown = said(503);
+  const unknown = messagesWithCode(503);
   if (unknown !== undefined) throw unavailable(kind, name, unknown);
   throw invalidObject(kind, name, violations.map(toFieldError));
 }

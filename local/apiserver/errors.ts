@@ -190,7 +190,7 @@ export function versionTooLarge(requested: number, current: number): StatusError
 }
 
 /** The disk of the cluster is full: what is there can be read, and nothing can be changed. */
-export function outOfRoom(): StatusError {
+export function diskFull(): StatusError {
   const message = "the local cluster's disk is full; free some space and try again";
   return new StatusError(failure(503, "ServiceUnavailable", message, { retryAfterSeconds: 1 }), 1000);
 }

@@ -61,7 +61,7 @@ export function createMemoryStorage(historyLength: number, restored?: Restored):
     return bucket;
   };
 
-  const place = (shelf: Shelf, object: StoredObject): StoredObject | undefined => {
+  const insert = (shelf: Shelf, object: StoredObject): StoredObject | undefined => {
     const { name, namespace = "" } = object.metadata;
     const bucket = bucketOf(shelf, namespace);
     const previous = bucket.objects.get(name);
@@ -72,7 +72,7 @@ export function createMemoryStorage(historyLength: number, restored?: Restored):
     }
     return previous;
   };
-  for (const { resource, object } of restored?.objects ?? []) place(shelfOf(resource), object);
+  for (const { resource, object } of restored?.objects ?? []) insert(shelfOf(resource), object);
 
   const stamp = (draft: Draft | StoredObject): StoredObject => {
     revision += 1;
@@ -131,7 +131,7 @@ export function createMemoryStorage(historyLength: number, restored?: Restored):
     put(resource, draft) {
       const shelf = shelfOf(resource);
       const object = stamp(draft);
-      const previous = place(shelf, object);
+      const previous = insert(shelf, object);
       return remember(shelf, {
         type: previous === undefined ? "ADDED" : "MODIFIED",
         resource,

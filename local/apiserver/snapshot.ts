@@ -28,32 +28,32 @@ function takeBack(
 ): StoredObject[] {
   const before = new Map<string, StoredObject | undefined>();
   for (const { object, previous } of changes) {
-    const key = placeKey(object);
+    const key = positionKey(object);
     if (!before.has(key)) before.set(key, previous); // the first change after the revision knows what was there
   }
   const objects: StoredObject[] = [];
   for (const object of current) {
-    const key = placeKey(object);
+    const key = positionKey(object);
     if (!before.has(key)) objects.push(object);
   }
   for (const object of before.values()) {
     if (object === undefined) continue;
-    const place = { namespace: object.metadata.namespace ?? "", name: object.metadata.name };
-    if (namespace !== undefined && place.namespace !== namespace) continue;
-    if (after !== undefined && comparePlaces(place, after) <= 0) continue;
+    const position = { namespace: object.metadata.namespace ?? "", name: object.metadata.name };
+    if (namespace !== undefined && position.namespace !== namespace) continue;
+    if (after !== undefined && comparePositions(position, after) <= 0) continue;
     objects.push(object);
   }
   return objects.sort((a, b) =>
-    comparePlaces(
+    comparePositions(
       { namespace: a.metadata.namespace ?? "", name: a.metadata.name },
       { namespace: b.metadata.namespace ?? "", name: b.metadata.name },
     ),
   );
 }
 
-const placeKey = (object: StoredObject): string => `${object.metadata.namespace ?? ""}/${object.metadata.name}`;
+const positionKey = (object: StoredObject): string => `${object.metadata.namespace ?? ""}/${object.metadata.name}`;
 
-function comparePlaces(
+function comparePositions(
   a: { readonly namespace: string; readonly name: string },
   b: { readonly namespace: string; readonly name: string },
 ): number {

@@ -86,7 +86,7 @@ export interface Kind {
   /** Turns the stored form into this version; the identity where absent. */
   encode?(object: StoredObject): StoredObject;
   /** Sets what only the server decides at creation (status, defaults). */
-  prepareCreate?(draft: Draft, surroundings: HookDeps): void;
+  prepareCreate?(draft: Draft, deps: HookDeps): void;
   /** Sets what an update must not change; `subresource` is undefined for the object itself. */
   prepareUpdate?(draft: Draft, old: StoredObject, subresource: string | undefined): void;
   /** All that is wrong with a prepared object. */

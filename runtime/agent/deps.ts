@@ -86,4 +86,4 @@ export interface AttemptDeps {
 export const killGraceMs = 2000;
 
 /** How long an artifact store may be down before a Run without a timeout gives up. */
-export const storePatienceMs = 600_000;
+export const storeTimeoutMs = 600_000;

@@ -17,8 +17,8 @@ export interface RetryDeps {
  * Calls `work` until it succeeds, with growing jittered delays.
  * @throws the last error when it is not transient or the time is over; the signal's reason when it is aborted.
  */
-export async function patiently<T>(work: () => Promise<T>, patience: RetryDeps): Promise<T> {
-  const { clock, random, signal, isTransient, until = Number.POSITIVE_INFINITY, baseMs = 50, maxMs = 5000 } = patience;
+export async function patiently<T>(work: () => Promise<T>, deps: RetryDeps): Promise<T> {
+  const { clock, random, signal, isTransient, until = Number.POSITIVE_INFINITY, baseMs = 50, maxMs = 5000 } = deps;
   for (let tries = 0; ; tries++) {
     signal.throwIfAborted();
     try {

@@ -4,8 +4,8 @@ import { EventLog } from "#runtime/executor/event-log.ts";
 const exit = { cause: "exited", exitCode: 0, outOfMemory: false, leftoverProcesses: 0, message: "" } as const;
 const bytes = (size: number) => new Uint8Array(size);
 
-function filled(limit = 10_000, onRoom = () => {}): EventLog {
-  const log = new EventLog(limit, onRoom);
+function filled(limit = 10_000, onCapacity = () => {}): EventLog {
+  const log = new EventLog(limit, onCapacity);
   log.started(1);
   log.output(2, "stdout", bytes(1000));
   log.output(3, "stderr", bytes(2000));

@@ -19,15 +19,15 @@ export class EventLog {
   readonly #written: Record<OutputStream, number> = { stdout: 0, stderr: 0 };
   #changed: PromiseWithResolvers<void> | undefined;
   readonly #limitBytes: number;
-  readonly #onRoom: () => void;
+  readonly #onCapacity: () => void;
 
   /**
    * @param limitBytes the log is full from this many retained bytes on (each event counts a little more than its output).
-   * @param onRoom called when the log stops being full.
+   * @param onCapacity called when the log stops being full.
    */
-  constructor(limitBytes: number, onRoom: () => void) {
+  constructor(limitBytes: number, onCapacity: () => void) {
     this.#limitBytes = limitBytes;
-    this.#onRoom = onRoom;
+    this.#onCapacity = onCapacity;
   }
 
   /** Sequence number of the oldest event that is kept (of the next one when none is). */
@@ -86,7 +86,7 @@ export class EventLog {
     const wasFull = this.full;
     for (const event of this.#events.splice(0, count)) this.#retained -= eventCost(event);
     this.#firstSeq += count;
-    if (wasFull && !this.full) this.#onRoom();
+    if (wasFull && !this.full) this.#onCapacity();
   }
 
   /** Retained events from `seq` on, as many as cost about `maxBytes`, at least one when there is any. */

@@ -47,7 +47,7 @@ export function findProgram(name: string, path: string | undefined): string | un
   const places = name.includes("/")
     ? [name]
     : (path ?? "/usr/local/bin:/usr/bin:/bin").split(":").map((dir) => `${dir}/${name}`);
-  return places.find((place) => name !== "" && isExecutable(place));
+  return places.find((candidate) => name !== "" && isExecutable(candidate));
 }
 
 /** The program could not be started; code as shells have it. */
@@ -128,9 +128,9 @@ export function startFailure(error: unknown, argv: readonly string[], paths: Sea
 /** What is wrong when only the Run's own PATH keeps a program from being found. */
 function hidden(program: string, { own, container }: SearchPaths): string | undefined {
   if (own === undefined || program.includes("/") || findProgram(program, own) !== undefined) return undefined;
-  const place = findProgram(program, container);
-  if (place === undefined) return undefined;
-  const directory = place.slice(0, place.lastIndexOf("/"));
+  const candidate = findProgram(program, container);
+  if (candidate === undefined) return undefined;
+  const directory = candidate.slice(0, candidate.lastIndexOf("/"));
   return `${program} was not found, because env sets PATH to ${JSON.stringify(own)}: add ${directory} to it, or extend PATH in the script`;
 }
 

@@ -142,12 +142,12 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
  */
 export async function runExecutor(options: ExecutorOptions): Promise<void> {
   const starter = process.ppid;
-  const told = new Promise<number>((done) => {
+  const signalled = new Promise<number>((done) => {
     for (const signal of ["SIGTERM", "SIGINT"] as const)
       process.on(signal, () => done(128 + constants.signals[signal]));
   });
   const executor = await startExecutor({ watchdogMs: defaultWatchdogMs, ...options });
-  process.exitCode = await Promise.race([told, abandoned(options.socketPath, starter)]);
+  process.exitCode = await Promise.race([signalled, abandoned(options.socketPath, starter)]);
   await executor.stop(stopGraceMs);
 }
 

@@ -15,10 +15,10 @@ export function encodeFrame(head: object, body: Uint8Array = empty): Buffer {
 }
 
 /** All of a message that comes before its body, and so many bytes of room. */
-export function frameBefore(head: object, bodyBytes: number, roomBytes = 0): Buffer {
+export function frameBefore(head: object, bodyBytes: number, capacityBytes = 0): Buffer {
   const text = JSON.stringify(head);
   const headBytes = Buffer.byteLength(text);
-  const frame = Buffer.allocUnsafe(lengthBytes + headBytes + roomBytes);
+  const frame = Buffer.allocUnsafe(lengthBytes + headBytes + capacityBytes);
   frame.writeUInt32BE(headBytes, 0);
   frame.writeUInt32BE(bodyBytes, 4);
   frame.write(text, lengthBytes);

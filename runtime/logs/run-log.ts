@@ -48,7 +48,7 @@ export class RunLog {
   readonly #tail = new Tail();
   #seq = 0;
   #isWithheld = false;
-  #isWithheldTold = false;
+  #isWithheldReported = false;
   #cancelFlush: Cancel | undefined;
   #flushed: Promise<void> = Promise.resolve();
 
@@ -91,7 +91,7 @@ export class RunLog {
       return splitter.push(shown);
     });
     await this.#send(stream, pieces, time);
-    if (this.#isWithheld) await this.#tellWithheld();
+    if (this.#isWithheld) await this.#reportWithheld();
     this.#scheduleFlush();
   }
 
@@ -132,7 +132,7 @@ export class RunLog {
       if (stream === "stderr") this.#tail.push(rest);
       await this.#send(stream, [...splitter.push(rest), ...splitter.end()], this.#options.clock.now());
     }
-    if (this.#isWithheld) await this.#tellWithheld();
+    if (this.#isWithheld) await this.#reportWithheld();
     else if (summary.length > 0) {
       // What the masker holds back may be a secret that was cut off.
       const lines = Buffer.from(this.#streams.stdout.masker.push(summary)).toString().split("\n");
@@ -168,9 +168,9 @@ export class RunLog {
     return bytes;
   }
 
-  async #tellWithheld(): Promise<void> {
-    if (this.#isWithheldTold) return;
-    this.#isWithheldTold = true;
+  async #reportWithheld(): Promise<void> {
+    if (this.#isWithheldReported) return;
+    this.#isWithheldReported = true;
     await this.system("the limit for ::add-mask:: values was exceeded, so the rest of the output is hidden");
   }
 
@@ -201,9 +201,9 @@ export class RunLog {
     // The newline counts, so that a flood of empty lines has its cost too.
     const { record, notice } = this.#limiter.admit(piece.bytes.length + 1, now);
     const end = this.#streams[stream].positions.advance(piece.bytes.length + (piece.partial ? 0 : 1));
-    const said =
+    const notices =
       notice === undefined ? [] : [this.#record("system", { bytes: Buffer.from(notice), partial: false }, time)];
-    return record ? [...said, this.#record(stream, piece, time, end)] : said;
+    return record ? [...notices, this.#record(stream, piece, time, end)] : notices;
   }
 
   /** Whoever learns that output was taken drops it, so it must be where a crash of this process does not reach. */

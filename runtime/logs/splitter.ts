@@ -119,11 +119,11 @@ function pieceLength(data: Buffer, start: number, end: number): number {
   // Nearly every line: it fits whatever its bytes are.
   if (end - start <= shortBytes) return end - start;
   if (jsonFits(data, start, end) && isUtf8(data.subarray(start, end))) return end - start;
-  let room = maxMessageBytes;
+  let remainingBytes = maxMessageBytes;
   let at = start;
   for (; at < end; at++) {
-    room -= jsonCost(data[at] ?? 0);
-    if (room < 0) break;
+    remainingBytes -= jsonCost(data[at] ?? 0);
+    if (remainingBytes < 0) break;
   }
   const textEnd = at === end ? end : betweenCharacters(data, start, at);
   if (isUtf8(data.subarray(start, textEnd))) return textEnd - start;

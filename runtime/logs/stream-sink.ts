@@ -19,7 +19,7 @@ class StreamSink implements LogSink {
   readonly #copy: Copy;
   #broken: Error | undefined;
   /** Shared by all Runs that wait, so that hundreds of them do not mean hundreds of listeners. */
-  #room: PromiseWithResolvers<void> | undefined;
+  #writable: PromiseWithResolvers<void> | undefined;
   readonly #flushing = new Set<PromiseWithResolvers<void>>();
 
   constructor(stream: Writable, copy: Copy) {
@@ -35,11 +35,11 @@ class StreamSink implements LogSink {
     const lines = encodeRecords(records);
     this.#copy(records, lines);
     this.#stream.cork();
-    const hasRoom = lines.map((line) => this.#stream.write(line)).at(-1) ?? true;
+    const canWrite = lines.map((line) => this.#stream.write(line)).at(-1) ?? true;
     this.#stream.uncork();
-    if (hasRoom) return;
-    this.#room ??= Promise.withResolvers<void>();
-    await this.#room.promise;
+    if (canWrite) return;
+    this.#writable ??= Promise.withResolvers<void>();
+    await this.#writable.promise;
   }
 
   flush(): Promise<void> {
@@ -52,14 +52,14 @@ class StreamSink implements LogSink {
   }
 
   #settle(): void {
-    this.#room?.resolve();
-    this.#room = undefined;
+    this.#writable?.resolve();
+    this.#writable = undefined;
   }
 
   #break(error: Error): void {
     this.#broken ??= error;
-    this.#room?.reject(this.#broken);
-    this.#room = undefined;
+    this.#writable?.reject(this.#broken);
+    this.#writable = undefined;
     // A stream that is destroyed within a write calls back for none that waits behind it.
     for (const { reject } of this.#flushing) reject(this.#broken);
   }

@@ -48,9 +48,9 @@ function textOf(bytes: Uint8Array, name: string, kind: ReferenceKind, ref: { nam
     new MissingReferenceError(
       `key ${ref.key} of ${kind} ${ref.name} cannot be the value of variable ${name}: ${problem}; ${advice}`,
     );
-  const room = maxVariableBytes - name.length - 2;
-  if (bytes.byteLength > room) {
-    throw refuse(`it has ${bytes.byteLength} bytes, more than ${room}`, "put it in the image or the source");
+  const maxValueBytes = maxVariableBytes - name.length - 2;
+  if (bytes.byteLength > maxValueBytes) {
+    throw refuse(`it has ${bytes.byteLength} bytes, more than ${maxValueBytes}`, "put it in the image or the source");
   }
   if (bytes.includes(0)) throw refuse("it contains a NUL byte", "store it as base64 text");
   if (!isUtf8(bytes)) throw refuse("it is not UTF-8 text", "store it as base64 text");

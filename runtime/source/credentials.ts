@@ -1,17 +1,7 @@
+import type { GitCredentials } from "#runtime/source/port.ts";
 import { isUtf8 } from "node:buffer";
 import { MissingReferenceError, type ReferenceData } from "#runtime/references/port.ts";
 import { parseGitUrl } from "#runtime/source/git-url.ts";
-
-/** What a repository asks for, out of a Secret. */
-export type GitCredentials =
-  | {
-      readonly transport: "https";
-      /** Absent when the Secret only has `ca.crt`, for a public repository of a private authority. */
-      readonly login?: { readonly username: string; readonly password: string };
-      /** Certificates of the authorities to trust, in place of the usual ones. */
-      readonly ca?: Uint8Array;
-    }
-  | { readonly transport: "ssh"; readonly key: Uint8Array; readonly knownHosts: Uint8Array };
 
 /** For a token nobody asks whose it is: the services that give out tokens take any name. */
 const anyUser = "git";

@@ -1,4 +1,4 @@
-import type { GitCredentials } from "#runtime/source/credentials.ts";
+import type { GitCredentials } from "#runtime/source/port.ts";
 import type { GitUrl } from "#runtime/source/git-url.ts";
 
 /** How git is called, as data: nothing of the machine's or the user's configuration counts, and nothing can be prompted for. */

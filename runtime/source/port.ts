@@ -1,5 +1,3 @@
-import type { GitCredentials } from "./credentials.ts";
-
 /** Fetches git sources. The agent's decisions (where to, how long) come in; how git is run is the adapter's. */
 export interface GitFetcher {
   /**
@@ -29,3 +27,14 @@ export interface GitResult {
 export class SourceFailedError extends Error {
   override readonly name = "SourceFailedError";
 }
+
+/** What a repository asks for, out of a Secret. */
+export type GitCredentials =
+  | {
+      readonly transport: "https";
+      /** Absent when the Secret only has `ca.crt`, for a public repository of a private authority. */
+      readonly login?: { readonly username: string; readonly password: string };
+      /** Certificates of the authorities to trust, in place of the usual ones. */
+      readonly ca?: Uint8Array;
+    }
+  | { readonly transport: "ssh"; readonly key: Uint8Array; readonly knownHosts: Uint8Array };

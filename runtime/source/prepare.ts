@@ -1,7 +1,7 @@
 import { checkRelativePath, withoutDotPrefix } from "#api/paths.ts";
 import type { RunLayout } from "#files/layout.ts";
 import { type Files, isFilesError } from "#files/port.ts";
-import type { GitCredentials } from "#runtime/source/credentials.ts";
+import type { GitCredentials } from "#runtime/source/port.ts";
 import { type GitFetcher, type GitResult, SourceFailedError } from "#runtime/source/port.ts";
 
 /** Largest inline source, as in the schema. */

@@ -6,7 +6,7 @@ import {
   InvalidExecuteRequestError,
   StillRunningError,
 } from "#runtime/executor-client.ts";
-import type { Check } from "#runtime/testing/conformance.ts";
+import type { Check } from "#runtime/testing/conformance-check.ts";
 import { eventsOf, exitOf, find, outputOf, until } from "#runtime/testing/conformance-tools.ts";
 
 export const executeChecks: readonly Check[] = [

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { sleep } from "#kube/ports.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import { type ExecutionEvent, ExecutionNotFoundError } from "#runtime/executor-client.ts";
-import type { Check } from "#runtime/testing/conformance.ts";
+import type { Check } from "#runtime/testing/conformance-check.ts";
 import { eventsOf, exitOf, find, outputOf, until } from "#runtime/testing/conformance-tools.ts";
 
 const mebibyte = 1024 * 1024;

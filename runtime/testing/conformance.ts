@@ -2,30 +2,16 @@
  * What any Runtime Server must do, as checks that run against its socket. A custom server is tested with
  * {@link runConformance}; the built-in executor and the simulated one pass the same list in their tests.
  */
+import type { Check, Subject } from "#runtime/testing/conformance-check.ts";
 import { mkdirSync } from "node:fs";
 import { type Clock, sleep } from "#kube/ports.ts";
 import { systemClock } from "#kube/system-clock.ts";
-import type { ExecuteRequest, ExecutionId, ExecutorClient } from "#runtime/executor-client.ts";
+import type { ExecutorClient } from "#runtime/executor-client.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { cancelChecks } from "#runtime/testing/conformance-cancel.ts";
 import { executeChecks } from "#runtime/testing/conformance-execute.ts";
 import { watchChecks } from "#runtime/testing/conformance-watch.ts";
 import { writeShellProgram } from "#runtime/testing/shell-program.ts";
-import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
-
-/** A server under test. */
-export interface Subject {
-  readonly client: ExecutorClient;
-  /** A request for this program under the server's present boot id; each call makes a new Run unless an id is given. */
-  request(program: SimulatedProgram, id?: Partial<ExecutionId>): Promise<ExecuteRequest>;
-}
-
-export interface Check {
-  /** The rule, as a sentence. */
-  readonly name: string;
-  /** Rejects when the rule is broken. */
-  run(subject: Subject): Promise<void>;
-}
 
 export const checks: readonly Check[] = [...executeChecks, ...watchChecks, ...cancelChecks];
 
@@ -69,12 +55,12 @@ export function shellSubject(client: ExecutorClient, directory: string): Subject
     async request(program, id = {}) {
       const { bootId } = await client.health();
       const number = made++;
-      const place = `${directory}/${unique}/${number}`;
-      mkdirSync(place, { recursive: true });
+      const checkDirectory = `${directory}/${unique}/${number}`;
+      mkdirSync(checkDirectory, { recursive: true });
       const ids = { runUid: id.runUid ?? `conformance-${unique}-${number}`, attempt: id.attempt ?? 1 };
-      const common = { ...ids, bootId, workingDir: place, env: {} };
-      if (program.startFailure !== undefined) return { ...common, args: [`${place}/no-such-program`] };
-      return { ...common, interpreter: ["sh"], script: writeShellProgram(`${place}/program`, program), args: [] };
+      const common = { ...ids, bootId, workingDir: checkDirectory, env: {} };
+      if (program.startFailure !== undefined) return { ...common, args: [`${checkDirectory}/no-such-program`] };
+      return { ...common, interpreter: ["sh"], script: writeShellProgram(`${checkDirectory}/program`, program), args: [] };
     },
   };
 }

@@ -32,7 +32,7 @@ export class SimulatedExecution {
   /** Aborted when the program stops doing anything: killed, or its executor gone. */
   readonly #stop = new AbortController();
   readonly #ended = Promise.withResolvers<void>();
-  #room = Promise.withResolvers<void>();
+  #writable = Promise.withResolvers<void>();
   #exit: { readonly exit: ExecutionExit; readonly time: number } | undefined;
   #kill: { readonly cause: KillCause; cancelTimer: Cancel; due: number } | undefined;
   #gone: "forgotten" | "crashed" | undefined;
@@ -45,8 +45,8 @@ export class SimulatedExecution {
     this.#world = world;
     this.#startTime = world.clock.now();
     this.#log = new EventLog(world.retainedBytes, () => {
-      this.#room.resolve();
-      this.#room = Promise.withResolvers();
+      this.#writable.resolve();
+      this.#writable = Promise.withResolvers();
     });
   }
 
@@ -163,7 +163,7 @@ export class SimulatedExecution {
     }
     for (let at = 0; at < step.data.byteLength; at += outputChunkBytes) {
       while (this.#log.full && !this.#stop.signal.aborted)
-        await Promise.race([this.#room.promise, this.#ended.promise]);
+        await Promise.race([this.#writable.promise, this.#ended.promise]);
       if (this.#stop.signal.aborted) return;
       this.#log.output(this.#world.clock.now(), step.stream, step.data.subarray(at, at + outputChunkBytes));
     }

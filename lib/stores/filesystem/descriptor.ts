@@ -2,7 +2,7 @@ import { podPaths, podVolumes } from "#api/pod-layout.ts";
 import type { StoreDescriptor } from "#stores/descriptor.ts";
 
 /** A directory on a volume that Pods share. */
-export const filesystemPlace: StoreDescriptor = {
+export const filesystemDescriptor: StoreDescriptor = {
   container: "claim",
   containerOf: ({ filesystem }) => filesystem?.volumeClaimName,
   describe: ({ filesystem }) => `claim ${filesystem?.volumeClaimName}`,

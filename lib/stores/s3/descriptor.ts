@@ -10,7 +10,7 @@ export type BucketSpec = NonNullable<ArtifactStoreSpec["s3"]>;
 export const prefixOf = (s3: BucketSpec | undefined): string => (s3?.prefix ?? "").replace(/^\/+|\/+$/g, "");
 
 /** A bucket. */
-export const s3Place: StoreDescriptor = {
+export const s3Descriptor: StoreDescriptor = {
   container: "bucket",
   containerOf: ({ s3 }) => s3?.bucket,
   describe({ s3 }) {

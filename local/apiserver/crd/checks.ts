@@ -4,12 +4,9 @@ import { compileRegex } from "../cel/regex.ts";
 import { type FieldError, invalid, noField, notSupported, tooLong, tooMany, typeInvalid } from "../field-errors.ts";
 import { isObject } from "../json.ts";
 import { formats, integerFormats } from "./formats.ts";
-import type { SchemaNode } from "./schema.ts";
+import type { Check, SchemaNode } from "./schema-node.ts";
 import type { SchemaSource } from "./types.ts";
 import { validateNode } from "./validate.ts";
-
-/** One constraint of a node on a value whose type is right already. */
-export type Check = (value: unknown, path: string, errors: FieldError[]) => void;
 
 /** Schemas that a value is compared with as a whole. */
 export interface Junctors {
@@ -31,7 +28,7 @@ export function compileChecks(source: SchemaSource, path: string, junctors: Junc
 }
 
 /** `spec.x in body should ...`: how the validator of the API server begins its sentences. */
-const say = (path: string, what: string): string => `${path} in body ${what}`;
+const inBody = (path: string, what: string): string => `${path} in body ${what}`;
 
 function stringChecks(source: SchemaSource, path: string): Check[] {
   const checks: Check[] = [];
@@ -49,20 +46,20 @@ function stringChecks(source: SchemaSource, path: string): Check[] {
   if (minLength !== undefined) {
     onText((text, at, errors) => {
       if (length(text) < minLength)
-        errors.push(invalid(at, text, say(at, `should be at least ${minLength} chars long`)));
+        errors.push(invalid(at, text, inBody(at, `should be at least ${minLength} chars long`)));
     });
   }
   if (pattern !== undefined) {
     const regex = compilePattern(pattern, path);
     onText((text, at, errors) => {
-      if (!regex.test(text)) errors.push(invalid(at, text, say(at, `should match '${pattern}'`)));
+      if (!regex.test(text)) errors.push(invalid(at, text, inBody(at, `should match '${pattern}'`)));
     });
   }
   const matches = format === undefined || !Object.hasOwn(formats, format) ? undefined : formats[format];
   if (matches !== undefined) {
     onText((text, at, errors) => {
       if (!matches(text))
-        errors.push(typeInvalid(at, text, say(at, `must be of type ${format}: ${JSON.stringify(text)}`)));
+        errors.push(typeInvalid(at, text, inBody(at, `must be of type ${format}: ${JSON.stringify(text)}`)));
     });
   }
   return checks;
@@ -89,7 +86,7 @@ function numberChecks(source: SchemaSource): Check[] {
   const { minimum, maximum, multipleOf, format } = source;
   const onNumber = (holds: (value: number) => boolean, what: string): void => {
     checks.push((value, at, errors) => {
-      if (typeof value === "number" && !holds(value)) errors.push(invalid(at, value, say(at, what)));
+      if (typeof value === "number" && !holds(value)) errors.push(invalid(at, value, inBody(at, what)));
     });
   };
   if (maximum !== undefined) {
@@ -107,7 +104,7 @@ function numberChecks(source: SchemaSource): Check[] {
   if (bounds !== undefined && source.type === "integer") {
     checks.push((value, at, errors) => {
       if (typeof value === "number" && (value < bounds[0] || value > bounds[1])) {
-        errors.push(typeInvalid(at, value, say(at, `must be of type ${format}: "${value}"`)));
+        errors.push(typeInvalid(at, value, inBody(at, `must be of type ${format}: "${value}"`)));
       }
     });
   }
@@ -129,7 +126,7 @@ function sizeChecks(source: SchemaSource): Check[] {
       if (size === undefined) return;
       if (max !== undefined && size > max) errors.push(tooMany(at, size, max));
       if (min !== undefined && size < min)
-        errors.push(invalid(at, size, say(at, `should have at least ${min} ${unit}`)));
+        errors.push(invalid(at, size, inBody(at, `should have at least ${min} ${unit}`)));
     });
   };
   onSize((value) => (Array.isArray(value) ? value.length : undefined), minItems, maxItems, "items");

@@ -1,6 +1,6 @@
 import { getOwn, setOwn } from "#kube/json.ts";
 import { isObject, type JsonObject } from "../json.ts";
-import type { SchemaNode } from "./schema.ts";
+import type { SchemaNode } from "./schema-node.ts";
 
 /**
  * The value with the defaults of its schema filled in. Nulls in members that are not nullable count as absent, as on

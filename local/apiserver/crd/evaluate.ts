@@ -2,7 +2,7 @@ import { getOwn } from "#kube/json.ts";
 import { type FieldError, invalid, noField } from "../field-errors.ts";
 import { isObject, type JsonObject } from "../json.ts";
 import { indexByKeys } from "./list-types.ts";
-import type { SchemaNode } from "./schema.ts";
+import type { SchemaNode } from "./schema-node.ts";
 import { childPath, entryPath } from "./validate.ts";
 
 /**

@@ -1,3 +1,4 @@
+import type { SchemaNode } from "./schema-node.ts";
 import { type FieldError, noField } from "../field-errors.ts";
 import { fieldReader, keep } from "../kinds/define.ts";
 import { encodeOnce } from "../kinds/encode-once.ts";
@@ -6,7 +7,7 @@ import { applyDefaults } from "./default.ts";
 import { evaluateRules, rulesBlockedBy } from "./evaluate.ts";
 import { validateListTypes } from "./list-types.ts";
 import { prune } from "./prune.ts";
-import { compileSchema, type SchemaNode } from "./schema.ts";
+import { compileSchema } from "./schema.ts";
 import type { CustomResourceDefinitionSpec, CustomResourceVersion } from "./types.ts";
 import { childPath, validateNode } from "./validate.ts";
 

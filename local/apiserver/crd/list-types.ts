@@ -1,7 +1,7 @@
 import { getOwn } from "#kube/json.ts";
 import { duplicate, type FieldError } from "../field-errors.ts";
 import { isObject, type JsonObject } from "../json.ts";
-import type { SchemaNode } from "./schema.ts";
+import type { SchemaNode } from "./schema-node.ts";
 import { childPath, entryPath } from "./validate.ts";
 
 /** `x-kubernetes-list-type`: items of a set are unique, items of a map are unique by their keys. */

@@ -1,6 +1,6 @@
 import { getOwn, setOwn } from "#kube/json.ts";
 import { isObject, type JsonObject } from "../json.ts";
-import type { SchemaNode } from "./schema.ts";
+import type { SchemaNode } from "./schema-node.ts";
 
 /**
  * The value without members that its schema does not have. Parts that lose nothing are returned as they are.

@@ -23,16 +23,16 @@ interface RuleScope {
 }
 
 /** @throws Error that names the path of a rule that cannot be used. */
-export function compileRules(rules: readonly ValidationRule[], place: RuleScope): Rule[] {
+export function compileRules(rules: readonly ValidationRule[], scope: RuleScope): Rule[] {
   return rules.map((rule, index) =>
-    compileRule(rule, { ...place, path: `${place.path}.x-kubernetes-validations[${index}]` }),
+    compileRule(rule, { ...scope, path: `${scope.path}.x-kubernetes-validations[${index}]` }),
   );
 }
 
 const reasons = new Set(["FieldValueInvalid", "FieldValueForbidden", "FieldValueRequired", "FieldValueDuplicate"]);
 
-function compileRule(rule: ValidationRule, place: RuleScope): Rule {
-  const { path } = place;
+function compileRule(rule: ValidationRule, scope: RuleScope): Rule {
+  const { path } = scope;
   if (typeof rule.rule !== "string" || rule.rule.trim() === "")
     throw new Error(`${path}.rule: Required value: rule is required`);
   if (rule.reason !== undefined && !reasons.has(rule.reason)) {
@@ -42,12 +42,12 @@ function compileRule(rule: ValidationRule, place: RuleScope): Rule {
   }
   if (rule.message?.includes("\n")) throw new Error(`${path}.message: Invalid value: must not contain line breaks`);
   const variables = {
-    self: place.type,
-    oldSelf: rule.optionalOldSelf === true ? optionalOf(place.type) : place.type,
+    self: scope.type,
+    oldSelf: rule.optionalOldSelf === true ? optionalOf(scope.type) : scope.type,
   };
   const program = compileAs(rule.rule, variables, "bool", `${path}.rule`);
   const usesOldSelf = program.uses.has("oldSelf");
-  if (usesOldSelf && !place.correlatable) {
+  if (usesOldSelf && !scope.correlatable) {
     throw new Error(
       `${path}.rule: Invalid value: oldSelf cannot be used on the uncorrelatable portion of the schema (inside a list that is not x-kubernetes-list-type: map)`,
     );
@@ -61,7 +61,7 @@ function compileRule(rule: ValidationRule, place: RuleScope): Rule {
     rule.messageExpression === undefined
       ? undefined
       : compileAs(rule.messageExpression, variables, "string", `${path}.messageExpression`);
-  const suffix = rule.fieldPath === undefined ? "" : checkFieldPath(rule.fieldPath, `${path}.fieldPath`, place);
+  const suffix = rule.fieldPath === undefined ? "" : checkFieldPath(rule.fieldPath, `${path}.fieldPath`, scope);
   return {
     usesOldSelf,
     check(self, oldSelf, at) {
@@ -72,11 +72,11 @@ function compileRule(rule: ValidationRule, place: RuleScope): Rule {
         if (program.run(values) === true) return undefined;
       } catch (error) {
         if (!(error instanceof CelError)) throw error;
-        return invalid(node, place.typeName, `${error.message} evaluating rule: ${ruleText(rule)}`);
+        return invalid(node, scope.typeName, `${error.message} evaluating rule: ${ruleText(rule)}`);
       }
       const field = suffix === "" ? node : `${at}${suffix}`.replace(/^\./, "");
       // The real server gives messages the bare old value, so an optional one cannot be used in them.
-      return failureOf(rule, field, place.typeName, messageOf(rule, message, [self, oldSelf]));
+      return failureOf(rule, field, scope.typeName, messageOf(rule, message, [self, oldSelf]));
     },
   };
 }
@@ -101,14 +101,14 @@ function compileAs(
   return program;
 }
 
-function checkFieldPath(text: string, path: string, place: RuleScope): string {
+function checkFieldPath(text: string, path: string, scope: RuleScope): string {
   if (!/^(?:\.[A-Za-z_][A-Za-z0-9_-]*|\['[^']+'\])+$/.test(text)) {
     throw new Error(`${path}: Invalid value: ${JSON.stringify(text)}: must be a JSON path like .spec.name or ['a-b']`);
   }
   const names = [...text.matchAll(/\.([A-Za-z_][A-Za-z0-9_-]*)|\['([^']+)'\]/g)].map(
     ([, plain, quoted]) => plain ?? quoted ?? "",
   );
-  if (!place.hasField(names)) {
+  if (!scope.hasField(names)) {
     throw new Error(
       `${path}: Invalid value: ${JSON.stringify(text)}: fieldPath ${text} does not refer to a valid field`,
     );

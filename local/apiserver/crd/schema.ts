@@ -1,41 +1,13 @@
+import type { SchemaNode } from "./schema-node.ts";
 import { copyJson, deepFreeze } from "#kube/json.ts";
 import { describeAll, type FieldError } from "../field-errors.ts";
 import { celTypeOf } from "./cel-type.ts";
-import { type Check, compileChecks } from "./checks.ts";
+import { compileChecks } from "./checks.ts";
 import { applyDefaults } from "./default.ts";
 import { prune } from "./prune.ts";
-import { compileRules, type Rule } from "./rules.ts";
+import { compileRules } from "./rules.ts";
 import type { SchemaSource } from "./types.ts";
 import { validateNode } from "./validate.ts";
-
-/** One node of a CRD's schema, with everything prepared that can be prepared once. */
-export interface SchemaNode {
-  readonly source: SchemaSource;
-  /** Types that a value may have, in the order in which messages name them; empty for any. */
-  readonly types: readonly string[];
-  readonly nullable: boolean;
-  readonly properties: ReadonlyMap<string, SchemaNode>;
-  /** Schema of members that are not declared; undefined when there may be none (or all, see below). */
-  readonly additional: SchemaNode | undefined;
-  /** Members that are not declared are kept as they are. */
-  readonly open: boolean;
-  readonly items: SchemaNode | undefined;
-  readonly required: readonly string[];
-  /** Whole object of its own kind: apiVersion, kind and metadata are always part of it. */
-  readonly embedded: boolean;
-  readonly listType: "atomic" | "set" | "map";
-  readonly listKeys: readonly string[];
-  readonly checks: readonly Check[];
-  readonly rules: readonly Rule[];
-  /** Some node at or below this one has rules. */
-  readonly rulesWithin: boolean;
-  /** Some node at or below this one has a rule about `oldSelf`. */
-  readonly transitionsWithin: boolean;
-  /** Some node at or below this one is a set or a list map. */
-  readonly listTypesWithin: boolean;
-  /** Some node at or below this one has a default. */
-  readonly defaultsWithin: boolean;
-}
 
 /** Where a node stands, for messages and for what is allowed there. */
 interface SchemaLocation {
@@ -98,12 +70,12 @@ export function compileSchema(source: SchemaSource): SchemaNode {
   return compileNode(frozen, { path: "openAPIV3Schema", correlatable: true, logical: false, root: true });
 }
 
-function compileNode(source: SchemaSource, place: SchemaLocation): SchemaNode {
-  checkStructure(source, place);
-  const { path } = place;
+function compileNode(source: SchemaSource, location: SchemaLocation): SchemaNode {
+  checkStructure(source, location);
+  const { path } = location;
   const intOrString = source["x-kubernetes-int-or-string"] === true;
   const below = (name: string, change: Partial<SchemaLocation> = {}): SchemaLocation => ({
-    ...place,
+    ...location,
     ...change,
     root: false,
     path: `${path}.${name}`,
@@ -117,16 +89,16 @@ function compileNode(source: SchemaSource, place: SchemaLocation): SchemaNode {
   const extra = source.additionalProperties;
   const additional = typeof extra === "object" ? compileNode(extra, below("additionalProperties")) : undefined;
   const listType = source["x-kubernetes-list-type"] ?? "atomic";
-  const correlatable = place.correlatable && listType === "map";
+  const correlatable = location.correlatable && listType === "map";
   const items = source.items === undefined ? undefined : compileNode(source.items, below("items", { correlatable }));
   const logical = (name: string, sources: readonly SchemaSource[] | undefined): SchemaNode[] =>
     (sources ?? []).map((child, index) => compileNode(child, below(`${name}[${index}]`, { logical: true })));
 
   const rules = compileRules(source["x-kubernetes-validations"] ?? [], {
     path,
-    type: celTypeOf(source, place.root),
+    type: celTypeOf(source, location.root),
     typeName: typeOf(source),
-    correlatable: place.correlatable,
+    correlatable: location.correlatable,
     hasField: (names) => leadsToField(source, names),
   });
   const children = [
@@ -143,7 +115,7 @@ function compileNode(source: SchemaSource, place: SchemaLocation): SchemaNode {
     open: source["x-kubernetes-preserve-unknown-fields"] === true || extra === true,
     items,
     required: source.required ?? [],
-    embedded: place.root || source["x-kubernetes-embedded-resource"] === true,
+    embedded: location.root || source["x-kubernetes-embedded-resource"] === true,
     listType,
     listKeys: source["x-kubernetes-list-map-keys"] ?? [],
     checks: compileChecks(source, path, {

@@ -1,7 +1,7 @@
 import { getOwn } from "#kube/json.ts";
 import { type FieldError, required, typeInvalid } from "../field-errors.ts";
 import { isObject, type JsonObject } from "../json.ts";
-import type { SchemaNode } from "./schema.ts";
+import type { SchemaNode } from "./schema-node.ts";
 
 /**
  * Collects everything about a value that its schema forbids, with the paths and words of the API server.

@@ -5,7 +5,7 @@ import { maxJsonDepth } from "#kube/json.ts";
 import type { StatusError } from "#kube/transport.ts";
 import { MalformedMessageError } from "#kube/wire-reader.ts";
 import { checkYamlNesting } from "#kube/yaml.ts";
-import { duplicateFields, memberPlaces } from "./duplicates.ts";
+import { duplicateFields, memberOffsets } from "./duplicates.ts";
 import { decodeProtobuf, UnknownMessageError } from "./protobuf/decode.ts";
 
 /** Media types of bodies that are read for every kind. */
@@ -18,7 +18,7 @@ export interface Body {
   /** What is said twice in it, in the words of the API server; the last one counts. */
   readonly duplicates: () => readonly string[];
   /** Where each member stands, twice for one that is there twice; of JSON only. */
-  readonly places?: () => ReadonlyMap<string, readonly number[]>;
+  readonly offsets?: () => ReadonlyMap<string, readonly number[]>;
 }
 
 const without = (value: unknown): Body => ({ value, duplicates: () => [] });
@@ -51,9 +51,9 @@ export function readBody(method: string, bytes: Buffer, contentType: string): Bo
 function readJson(text: string): Body {
   if (isTooDeep(text)) throw badRequest("json: exceeded max depth");
   try {
-    const places = () => memberPlaces(text);
+    const offsets = () => memberOffsets(text);
     const value = finite(JSON.parse(text) as unknown, text);
-    return { value, duplicates: () => duplicateFields(places()).map(duplicateText), places };
+    return { value, duplicates: () => duplicateFields(offsets()).map(duplicateText), offsets };
   } catch (error) {
     throw badRequest(`the body is not valid JSON: ${whyOf(error)}`);
   }

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { duplicateFields, memberPlaces } from "./duplicates.ts";
+import { duplicateFields, memberOffsets } from "./duplicates.ts";
 
 const cases: Record<string, { text: string; want: string[] }> = {
   none: { text: '{"a": {"b": 1}, "b": [{"a": 1}, {"a": 2}]}', want: [] },
@@ -16,13 +16,13 @@ const cases: Record<string, { text: string; want: string[] }> = {
 };
 
 test.each(Object.entries(cases))("%s", (_, { text, want }) => {
-  expect(duplicateFields(memberPlaces(text)).sort()).toEqual(want);
+  expect(duplicateFields(memberOffsets(text)).sort()).toEqual(want);
 });
 
 test("what JSON.stringify writes has none, however it is indented", () => {
   fc.assert(
     fc.property(fc.jsonValue(), fc.nat(4), (value, indent) => {
-      expect(duplicateFields(memberPlaces(JSON.stringify(value, undefined, indent)))).toEqual([]);
+      expect(duplicateFields(memberOffsets(JSON.stringify(value, undefined, indent)))).toEqual([]);
     }),
   );
 });

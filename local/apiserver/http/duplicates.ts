@@ -5,15 +5,15 @@
  *
  * @param text JSON that has been parsed, and so is known to be well formed
  */
-export function memberPlaces(text: string): ReadonlyMap<string, readonly number[]> {
+export function memberOffsets(text: string): ReadonlyMap<string, readonly number[]> {
   const found = new Map<string, number[]>();
   let at = 0;
 
   /** @param isAgain whether the object that it is in has had it already; an object that is there twice itself is two */
   const note = (path: string, isAgain: boolean) => {
-    const places = found.get(path);
-    if (places === undefined) found.set(path, [at]);
-    else if (isAgain) places.push(at);
+    const offsets = found.get(path);
+    if (offsets === undefined) found.set(path, [at]);
+    else if (isAgain) offsets.push(at);
   };
 
   const skipSpace = () => {
@@ -71,9 +71,9 @@ export function memberPlaces(text: string): ReadonlyMap<string, readonly number[
 }
 
 /** Paths of the members that stand more than once in their object, each once, in the order in which that is seen. */
-export function duplicateFields(places: ReadonlyMap<string, readonly number[]>): string[] {
+export function duplicateFields(offsets: ReadonlyMap<string, readonly number[]>): string[] {
   const seenAgain = ([, all]: readonly [string, readonly number[]]) => all[1] ?? 0;
-  return [...places]
+  return [...offsets]
     .filter(([, all]) => all.length > 1)
     .sort((a, b) => seenAgain(a) - seenAgain(b))
     .map(([path]) => path);

@@ -64,15 +64,15 @@ function together(duplicates: readonly string[]): readonly string[] {
 function inOrder(
   kind: Kind,
   method: string,
-  { places }: Body,
+  { offsets }: Body,
   duplicates: readonly string[],
   unknown: readonly string[],
 ): readonly string[] {
   const unknownText = (path: string) => `unknown field ${JSON.stringify(path)}`;
   const all = [...duplicates, ...unknown.map(unknownText)];
-  if (kind.custom || method === "PATCH" || places === undefined || all.length < 2) return all;
+  if (kind.custom || method === "PATCH" || offsets === undefined || all.length < 2) return all;
   const found = new Map<string, number>();
-  for (const [path, [first = 0, second = first]] of places()) {
+  for (const [path, [first = 0, second = first]] of offsets()) {
     found.set(duplicateText(path), second);
     found.set(unknownText(path), first);
   }

@@ -29,7 +29,7 @@ export interface ListenOptions {
 const maxHeaderSize = 1024 * 1024;
 
 /** The total size of the bodies of all requests in progress, in bytes. */
-const bodyRoomBytes = 128 * 1024 * 1024;
+const bodyBudgetBytes = 128 * 1024 * 1024;
 
 /**
  * Serves a handler over HTTP/1.1 on loopback. Loopback and the handler's token are all the protection there is: this is
@@ -39,10 +39,10 @@ export async function listen(
   handler: HttpHandler,
   { port = 0, tls, upgrades, authorized = () => true }: ListenOptions = {},
 ): Promise<HttpListener> {
-  const room = new ByteBudget(bodyRoomBytes);
+  const bodyBudget = new ByteBudget(bodyBudgetBytes);
   const listener: RequestListener = (request, response) => {
     // Every user of the machine can connect, but only callers with the token may use the memory for bodies.
-    const budget = authorized(request.headers.authorization) ? room : undefined;
+    const budget = authorized(request.headers.authorization) ? bodyBudget : undefined;
     // Nothing is said to a caller whose connection has to break.
     serve(handler, request, response, budget).catch(() => response.destroy());
   };
@@ -80,11 +80,11 @@ async function serve(
   handler: HttpHandler,
   incoming: IncomingMessage,
   response: ServerResponse,
-  room: ByteBudget | undefined,
+  bodyBudget: ByteBudget | undefined,
 ): Promise<void> {
   const gone = new AbortController();
   response.on("close", () => gone.abort());
-  const share = room?.open();
+  const share = bodyBudget?.open();
   response.on("close", () => share?.free());
   const body = share === undefined ? Buffer.alloc(0) : await readBody(incoming, share);
   if (body === "no room") {

@@ -37,17 +37,17 @@ export function recordHttp(handler: HttpHandler, onExchange: OnExchange): HttpHa
 
 /** The same API inside this process, with somebody who listens. */
 export function recordApi(api: ApiHandler, onExchange: OnExchange): ApiHandler {
-  const told = (request: ApiRequest, answer: Exchange["answer"]) =>
+  const recordExchange = (request: ApiRequest, answer: Exchange["answer"]) =>
     onExchange({ request: apiRequest(request), answer });
   const failed = (request: ApiRequest, error: unknown): never => {
-    if (error instanceof StatusError) told(request, { code: error.code, body: error.status });
+    if (error instanceof StatusError) recordExchange(request, { code: error.code, body: error.status });
     throw error;
   };
   return {
     async handle(request) {
       try {
         const body = await api.handle(request);
-        told(request, { code: request.method === "POST" ? 201 : 200, body });
+        recordExchange(request, { code: request.method === "POST" ? 201 : 200, body });
         return body;
       } catch (error) {
         return failed(request, error);
@@ -56,7 +56,7 @@ export function recordApi(api: ApiHandler, onExchange: OnExchange): ApiHandler {
     async watch(request) {
       try {
         const events = await api.watch(request);
-        told(request, { code: 200 });
+        recordExchange(request, { code: 200 });
         return events;
       } catch (error) {
         return failed(request, error);

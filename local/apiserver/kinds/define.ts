@@ -27,7 +27,7 @@ export interface BuiltinKind {
   readonly resource?: string;
   admit?(draft: Draft): Draft;
   encode?(object: StoredObject): StoredObject;
-  prepareCreate?(draft: Draft, surroundings: HookDeps): void;
+  prepareCreate?(draft: Draft, deps: HookDeps): void;
   /** Called for the object itself after status was restored. */
   prepareUpdate?(draft: Draft, old: StoredObject): void;
   validate?(draft: Draft, old: StoredObject | undefined, subresource: string | undefined): FieldError[];

@@ -62,7 +62,7 @@ export function pathsOf(kind: Kind, component: string): Paths {
       get: verbs.has("list") && operation("list", list),
       post: verbs.has("create") && operation("post", { ...whole, parameters: writing }),
       delete: verbs.has("deletecollection") && operation("deletecollection", { parameters: [...listing, ...deleting] }),
-      parameters: placeParameters(kind, false),
+      parameters: pathParameters(kind, false),
     }),
   };
   if (!verbs.has("get")) return paths;
@@ -73,7 +73,7 @@ export function pathsOf(kind: Kind, component: string): Paths {
     put: operation("put", { ...whole, parameters: writing }),
     patch,
     delete: operation("delete", { parameters: deleting }),
-    parameters: placeParameters(kind, true),
+    parameters: pathParameters(kind, true),
   });
   for (const { name, verbs: allowed, body } of subresourcesOf(kind)) {
     // Bodies of other kinds are described by their own documents.
@@ -82,7 +82,7 @@ export function pathsOf(kind: Kind, component: string): Paths {
       get: allowed.includes("get") && operation("get"),
       put: allowed.includes("update") && operation("put", { ...whole, parameters: writing }),
       patch: allowed.includes("patch") && patch,
-      parameters: placeParameters(kind, true),
+      parameters: pathParameters(kind, true),
     });
   }
   return paths;
@@ -105,7 +105,7 @@ function listSchema(component: string): Schema {
   return { type: "object", properties: { items: { type: "array", items: ref(component) } }, required: ["items"] };
 }
 
-function placeParameters(kind: Kind, named: boolean): unknown {
+function pathParameters(kind: Kind, named: boolean): unknown {
   const names = [...(kind.namespaced ? ["namespace"] : []), ...(named ? ["name"] : [])];
   return names.map((name) => ({ name, in: "path", required: true, schema: { type: "string" } }));
 }

@@ -18,18 +18,18 @@ export function inOrder(
 ): unknown[] {
   const identity = (item: unknown): unknown => (rule === "values" ? item : isObject(item) ? item[rule.key] : undefined);
   const wanted = order.map(identity);
-  const place = (list: readonly unknown[], item: unknown): number =>
+  const positionIn = (list: readonly unknown[], item: unknown): number =>
     list.findIndex((candidate) => jsonEqual(candidate, identity(item)));
   const old = before.map(identity);
-  const known = items.filter((item) => place(wanted, item) >= 0).sort((a, b) => place(wanted, a) - place(wanted, b));
-  const others = items.filter((item) => place(wanted, item) < 0);
+  const known = items.filter((item) => positionIn(wanted, item) >= 0).sort((a, b) => positionIn(wanted, a) - positionIn(wanted, b));
+  const others = items.filter((item) => positionIn(wanted, item) < 0);
 
   const result: unknown[] = [];
   let next = 0;
   for (const item of known) {
-    const at = place(old, item);
+    const at = positionIn(old, item);
     // An unknown item goes first unless it is known to have stood behind.
-    while (next < others.length && !(at >= 0 && at < place(old, others[next]))) result.push(others[next++]);
+    while (next < others.length && !(at >= 0 && at < positionIn(old, others[next]))) result.push(others[next++]);
     result.push(item);
   }
   return [...result, ...others.slice(next)];

@@ -39,7 +39,7 @@ export class DiskFullError extends Error {
 }
 
 /** SQLITE_FULL, and SQLITE_IOERR_WRITE, which a used-up quota gives (https://www.sqlite.org/rescode.html). */
-const noRoom: ReadonlySet<unknown> = new Set([13, 778]);
+const diskFullCodes: ReadonlySet<unknown> = new Set([13, 778]);
 
 /** Calls back when everything that is under way in this turn of the event loop has happened. */
 export const soon = (fn: () => void): void => void setImmediate(fn);
@@ -87,7 +87,7 @@ export function openDatabase(file: string): Database {
       } catch (error) {
         // SQLite may have done so itself.
         if (database.isTransaction) database.exec("ROLLBACK");
-        if (!(error instanceof Error && "errcode" in error && noRoom.has(error.errcode))) throw error;
+        if (!(error instanceof Error && "errcode" in error && diskFullCodes.has(error.errcode))) throw error;
         throw new DiskFullError(`no space is left on the disk for ${file}`, { cause: error });
       }
     },

@@ -24,7 +24,7 @@ export class StateInUseError extends Error {
 }
 
 /** Locks are held for the blink of an eye by those who only look. */
-const patienceMs = 250;
+const lockTimeoutMs = 250;
 
 /** What this process holds. A database that nobody refers to is closed by the garbage collector, and its lock gone. */
 const held = new Set<DatabaseSync>();
@@ -37,7 +37,7 @@ const held = new Set<DatabaseSync>();
  */
 export function lockState(directory: string): StateLock {
   keepPrivate(lockFile(directory));
-  const database = new DatabaseSync(lockFile(directory), { timeout: patienceMs });
+  const database = new DatabaseSync(lockFile(directory), { timeout: lockTimeoutMs });
   try {
     // Never committed: the lock lasts as long as the transaction.
     database.exec("BEGIN EXCLUSIVE");

@@ -25,7 +25,7 @@ const pauseMs = 1000;
 export function fileReserve(file: string, clock: Clock): Reserve {
   let cancel: Cancel | undefined;
   const isThere = () => statSync(file, { throwIfNoEntry: false })?.size === sizeBytes;
-  const hasRoomFor = (bytes: number) => {
+  const hasSpaceFor = (bytes: number) => {
     const { bavail, bsize } = statfsSync(dirname(file));
     return bavail * bsize >= bytes;
   };
@@ -34,7 +34,7 @@ export function fileReserve(file: string, clock: Clock): Reserve {
   const take = (): boolean => {
     if (isThere()) return true;
     // With less it would take what it has just given.
-    if (!hasRoomFor(2 * sizeBytes)) return false;
+    if (!hasSpaceFor(2 * sizeBytes)) return false;
     try {
       writeFileSync(file, Buffer.alloc(sizeBytes), { mode: 0o600 });
       return true;
@@ -49,6 +49,6 @@ export function fileReserve(file: string, clock: Clock): Reserve {
     else cancel = clock.after(pauseMs, () => refill(done));
   };
 
-  if (!hasRoomFor(sizeBytes)) release();
+  if (!hasSpaceFor(sizeBytes)) release();
   return { release, refill, close: () => cancel?.() };
 }

@@ -1,5 +1,5 @@
 import { errorMessage } from "#api/error-message.ts";
-import { outOfRoom } from "#apiserver/errors.ts";
+import { diskFull } from "#apiserver/errors.ts";
 import { createMemoryStorage } from "#apiserver/memory-storage.ts";
 import type { Storage } from "#apiserver/storage.ts";
 import type { StoredObject } from "#apiserver/types.ts";
@@ -62,7 +62,7 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
     resolve();
   };
 
-  const waitForRoom = () =>
+  const waitForSpace = () =>
     reserve.refill(() => {
       isFull = false;
       commit();
@@ -75,7 +75,7 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
       if (isFull || !(error instanceof DiskFullError)) throw error;
       isFull = true;
       reserve.release();
-      waitForRoom();
+      waitForSpace();
       database.store(changes);
     }
   };
@@ -88,7 +88,7 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
     pending.changes.push(one);
   };
 
-  waitForRoom();
+  waitForSpace();
   return {
     get revision() {
       return memory.revision;
@@ -101,8 +101,8 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
 
     put(resource, draft) {
       if (broken !== undefined) throw broken;
-      const { name: wanted, namespace: place = "" } = draft.metadata;
-      if (isFull && memory.get({ resource, namespace: place, name: wanted }) === undefined) throw outOfRoom();
+      const { name: wanted, namespace: wantedNamespace = "" } = draft.metadata;
+      if (isFull && memory.get({ resource, namespace: wantedNamespace, name: wanted }) === undefined) throw diskFull();
       const done = memory.put(resource, draft);
       const { name, namespace = "" } = done.object.metadata;
       change({ resource, namespace, name, revision: done.revision, body: JSON.stringify(done.object) });

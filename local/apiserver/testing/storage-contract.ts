@@ -76,9 +76,9 @@ export function describeStorage(create: (historyLength: number) => Storage): voi
     const storage = create(10);
     for (const namespace of ["a", "b", "c"]) storage.put("things", draft(namespace, "x"));
     storage.delete(keyOf("b", "x"));
-    const place = { namespace: "b", name: "x" };
-    expect(names(storage.list("things", undefined, place))).toEqual(["c/x"]);
-    expect(storage.count("things", undefined, place)).toBe(1);
+    const position = { namespace: "b", name: "x" };
+    expect(names(storage.list("things", undefined, position))).toEqual(["c/x"]);
+    expect(storage.count("things", undefined, position)).toBe(1);
   });
 
   const operation = fc.record({
@@ -103,11 +103,11 @@ export function describeStorage(create: (historyLength: number) => Storage): voi
         expect([...(listAt(storage, "things", undefined, state.revision) ?? [])]).toEqual(state.objects);
         const last = state.objects[pickPlace % Math.max(1, state.objects.length)];
         if (last === undefined) return;
-        const place = { namespace: last.metadata.namespace ?? "", name: last.metadata.name };
+        const position = { namespace: last.metadata.namespace ?? "", name: last.metadata.name };
         const rest = state.objects.slice(state.objects.indexOf(last) + 1);
-        expect(storage.count("things", undefined, place)).toBe([...storage.list("things", undefined, place)].length);
-        expect(storage.count("things", "a", place)).toBe([...storage.list("things", "a", place)].length);
-        expect([...(listAt(storage, "things", undefined, state.revision, place) ?? [])]).toEqual(rest);
+        expect(storage.count("things", undefined, position)).toBe([...storage.list("things", undefined, position)].length);
+        expect(storage.count("things", "a", position)).toBe([...storage.list("things", "a", position)].length);
+        expect([...(listAt(storage, "things", undefined, state.revision, position) ?? [])]).toEqual(rest);
       }),
     );
   });

@@ -23,7 +23,7 @@ export async function create(context: Context, request: VerbRequest): Promise<An
   const dryRun = isDryRun(request.query, "CreateOptions");
   const { draft, unknown } = decodeObject(kind, copyBody(request.body));
   const warnings = checkUnknown(unknown, mode, (text) => badRequest(`${decodingContext(kind)}${text}`));
-  placeInNamespace(draft, kind, namespace);
+  applyNamespace(draft, kind, namespace);
   checkNamespace(context, kind, namespace, draft.metadata.name);
   if (draft.metadata.resourceVersion !== undefined) {
     throw new StatusError(failure(500, "InternalError", "resourceVersion should not be set on objects to be created"));
@@ -51,7 +51,7 @@ export async function create(context: Context, request: VerbRequest): Promise<An
   return { code: 201, body: encode(target, stored), warnings };
 }
 
-function placeInNamespace(draft: Draft, kind: Kind, namespace: string): void {
+function applyNamespace(draft: Draft, kind: Kind, namespace: string): void {
   const { metadata } = draft;
   if (!kind.namespaced) {
     delete metadata.namespace;

@@ -57,8 +57,8 @@ export function list(context: Context, request: VerbRequest): Answer {
   };
   return { code: 200, body: { kind: kind.listKind, apiVersion: kind.apiVersion, metadata, items }, warnings: [] };
 
-  function remaining(place: StorageKey, taken: number): number {
-    return Array.isArray(objects) ? objects.length - taken : storage.count(kind.resource, namespace, place);
+  function remaining(position: StorageKey, taken: number): number {
+    return Array.isArray(objects) ? objects.length - taken : storage.count(kind.resource, namespace, position);
   }
 }
 

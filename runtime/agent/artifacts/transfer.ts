@@ -8,13 +8,13 @@ import { FilesError } from "#files/port.ts";
 import { hasNoResults, readOutputsFile } from "#files/runs.ts";
 import type { AttemptEvent } from "#machines/attempt.ts";
 import { collectArtifacts } from "#runtime/artifacts/collect.ts";
-import { impatientStore } from "#runtime/artifacts/impatient-store.ts";
+import { withStallTimeout } from "#runtime/artifacts/stall-timeout.ts";
 import { ArtifactInputError, stageInputs } from "#runtime/artifacts/stage.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
 import { revealing } from "#runtime/outputs/revealing.ts";
 import { ArtifactInvalidError, type ArtifactStore, isRetryable, StoreUnavailableError } from "#stores/port.ts";
-import { type AgentDeps, type AttemptDeps, storePatienceMs } from "../deps.ts";
+import { type AgentDeps, type AttemptDeps, storeTimeoutMs } from "../deps.ts";
 import { patiently } from "../retry.ts";
 
 /** Puts the artifact inputs of the Run in place; a store that is down is asked again until the Run is out of time. */
@@ -29,7 +29,7 @@ export async function stage(
   const request = { inputs, layout, owner: stagingOwner(run), limits: deps.artifactLimits.tree, signal };
   try {
     await whileStoreIsDown(deps, run, signal, () =>
-      pools.transfer.run((hold) => stageInputs(deps.files, impatient(deps, run, signal, hold), request), signal),
+      pools.transfer.run((hold) => stageInputs(deps.files, stallGuarded(deps, run, signal, hold), request), signal),
     );
     return { type: "STAGED" };
   } catch (error) {
@@ -140,7 +140,7 @@ export async function upload(
   };
   try {
     const refs = await whileStoreIsDown(deps, run, signal, () =>
-      pools.transfer.run((hold) => collectArtifacts(deps.files, impatient(deps, run, signal, hold), request), signal),
+      pools.transfer.run((hold) => collectArtifacts(deps.files, stallGuarded(deps, run, signal, hold), request), signal),
     );
     return { type: "UPLOADED", artifactRefs: [...refs] };
   } catch (thrown) {
@@ -161,15 +161,15 @@ export async function upload(
 const minStallMs = 60_000;
 
 /** A Run does not wait for a store that hangs; the place of its transfer stays taken until the store lets go. */
-function impatient(
+function stallGuarded(
   { store, clock }: AgentDeps,
   run: Run,
   signal: AbortSignal,
   hold: (work: Promise<unknown>) => void,
 ): ArtifactStore | undefined {
   const leftMs = () => (deadlineOf(run) ?? Number.POSITIVE_INFINITY) - clock.now();
-  const stallMs = () => Math.min(storePatienceMs, Math.max(minStallMs, leftMs()));
-  return store === undefined ? undefined : impatientStore(store, { clock, signal, stallMs, hold });
+  const stallMs = () => Math.min(storeTimeoutMs, Math.max(minStallMs, leftMs()));
+  return store === undefined ? undefined : withStallTimeout(store, { clock, signal, stallMs, hold });
 }
 
 function whileStoreIsDown<T>(deps: AgentDeps, run: Run, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
@@ -178,7 +178,7 @@ function whileStoreIsDown<T>(deps: AgentDeps, run: Run, signal: AbortSignal, wor
     random: deps.random,
     signal,
     isTransient: isRetryable,
-    until: deadlineOf(run) ?? deps.clock.now() + storePatienceMs,
+    until: deadlineOf(run) ?? deps.clock.now() + storeTimeoutMs,
     baseMs: 200,
     maxMs: 10_000,
   });

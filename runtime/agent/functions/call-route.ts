@@ -44,7 +44,7 @@ async function answer(
   request: IncomingMessage,
   response: ServerResponse,
   callable: Callable | undefined,
-  place: { readonly path: string; readonly query: string } | undefined,
+  httpTarget: { readonly path: string; readonly query: string } | undefined,
 ): Promise<void> {
   if (callable === undefined)
     return refuse(response, failure(409, "Conflict", "the function is not ready on this Pod"));
@@ -60,7 +60,7 @@ async function answer(
     id: String(id),
     body,
     ...(contentType !== undefined && { contentType }),
-    ...(place !== undefined && { request: { ...place, method: request.method ?? "GET", ...handlerHeaders(request) } }),
+    ...(httpTarget !== undefined && { request: { ...httpTarget, method: request.method ?? "GET", ...handlerHeaders(request) } }),
   };
   const statusOf = (error: unknown) => callStatus(error, (text) => callable.mask(text));
   try {

@@ -25,7 +25,7 @@ export function createFunction(
   deps: AgentDeps,
   run: Run,
   mode: FunctionMode,
-  place: {
+  context: {
     readonly base: ExecuteRequest;
     readonly layout: RunLayout;
     readonly log: () => RunLog;
@@ -34,7 +34,7 @@ export function createFunction(
   },
 ): FunctionService {
   const { clock, random, logger, executor, files, workers } = deps;
-  const { base, layout, log, mask, changed } = place;
+  const { base, layout, log, mask, changed } = context;
   if (workers === undefined) throw new Error("this Pod's agent does not serve functions; restart the Pod");
   const { script: _, ...started } = base;
   const maxMemoryBytes = mode.workerMemory === undefined ? undefined : wholeNumber(mode.workerMemory);

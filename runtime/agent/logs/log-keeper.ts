@@ -20,7 +20,7 @@ export interface KeeperDeps {
 /** Uploads at a time; apart from those of artifacts, for which Runs wait. */
 const uploads = 4;
 /** A log waits so long for its store, milliseconds. That bounds the spool when the store is down or slower than the Runs. */
-const patienceMs = 600_000;
+const uploadTimeoutMs = 600_000;
 
 /** Brings the logs of attempts into the store after their end was written, so no Run waits for it, and reads them back. */
 export class LogKeeper {
@@ -83,18 +83,18 @@ export class LogKeeper {
   async sweep(signal: AbortSignal): Promise<void> {
     const { store, budgetBytes } = this.#deps;
     const newestFirst = (await Array.fromAsync(store.list())).sort((a, b) => b.modifiedAt - a.modifiedAt);
-    let room = budgetBytes;
+    let remainingBytes = budgetBytes;
     for (const { runUid, sizeBytes } of newestFirst) {
       signal.throwIfAborted();
-      room -= sizeBytes;
-      if (room < 0) await store.delete(runUid);
+      remainingBytes -= sizeBytes;
+      if (remainingBytes < 0) await store.delete(runUid);
     }
   }
 
   async #store(target: LogTarget, life: AbortSignal): Promise<void> {
     const { clock, random, spool, store, budgetBytes } = this.#deps;
     const late = new AbortController();
-    const cancel = clock.after(patienceMs, () =>
+    const cancel = clock.after(uploadTimeoutMs, () =>
       late.abort(new Error("the upload to the store did not finish within ten minutes")),
     );
     const signal = AbortSignal.any([life, late.signal]);
@@ -103,8 +103,8 @@ export class LogKeeper {
       await store.put(target, log.read(), { maxBytes: budgetBytes, signal }).finally(() => log.close());
     };
     try {
-      const patience = { clock, random, signal, isTransient: isRetryable, baseMs: 200, maxMs: 10_000 };
-      await this.#uploads.run(() => patiently(put, patience), signal);
+      const retryOptions = { clock, random, signal, isTransient: isRetryable, baseMs: 200, maxMs: 10_000 };
+      await this.#uploads.run(() => patiently(put, retryOptions), signal);
     } finally {
       cancel();
       if (!life.aborted) await spool.remove(target);

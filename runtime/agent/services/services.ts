@@ -30,7 +30,7 @@ export function createService(
   deps: AgentDeps,
   run: Run,
   base: ExecuteRequest,
-  place: { readonly layout: RunLayout; readonly log: () => RunLog; readonly mask: TextMask },
+  context: { readonly layout: RunLayout; readonly log: () => RunLog; readonly mask: TextMask },
   write: (event: (now: number) => RunEvent, isDone: (live: Run) => boolean) => Promise<boolean>,
 ): ServiceHost {
   const { clock, logger, executor, files, serviceEndpoint } = deps;
@@ -47,8 +47,8 @@ export function createService(
   const idleMs = seconds(session?.idleTimeoutSeconds ?? called?.idleTimeoutSeconds);
   const make = (changed: () => void): Service =>
     called === undefined
-      ? new Session({ clock, logger, executor, files, base, changed, mask: place.mask, ...settings })
-      : createFunction(deps, run, called, { base, ...place, changed });
+      ? new Session({ clock, logger, executor, files, base, changed, mask: context.mask, ...settings })
+      : createFunction(deps, run, called, { base, ...context, changed });
   return new ServiceHost(make, {
     clock,
     limits: { ...(leaseMs !== undefined && { leaseMs }), ...(idleMs !== undefined && { idleMs }) },

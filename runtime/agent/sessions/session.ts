@@ -126,7 +126,7 @@ export class Session implements Service {
     attached: Map<string, AbortController>,
     left: AbortSignal,
   ): Promise<void> {
-    const say = (answer: ServerMessage, bytes?: Uint8Array) =>
+    const reply = (answer: ServerMessage, bytes?: Uint8Array) =>
       socket.send(encodeMessage(maskMessage(answer, this.#deps.mask), bytes));
     if (message.type === "list") {
       const operations = [...this.#operations.values()].map(({ id, state, terminal, background, text }) => ({
@@ -136,7 +136,7 @@ export class Session implements Service {
         ...(background && { background }),
         text,
       }));
-      return say({ type: "operations", operations });
+      return reply({ type: "operations", operations });
     }
     const { id } = message;
     const known = this.#operations.get(id);
@@ -146,15 +146,15 @@ export class Session implements Service {
         const operation = message.type === "send" ? this.#begin(id, message.operation) : known;
         if (operation === undefined || "reason" in operation) {
           const why = operation ?? { reason: "NotFound" as const, message: `operation ${id} not found` };
-          return say({ type: "failed", id, seq: 0, ...why });
+          return reply({ type: "failed", id, seq: 0, ...why });
         }
-        await say({ type: "accepted", id });
+        await reply({ type: "accepted", id });
         attached.get(id)?.abort();
         const reading = new AbortController();
         attached.set(id, reading);
         const { after = 0 } = message;
         if (after > 0) operation.acknowledge(after);
-        void this.#deliver(operation, after, say, AbortSignal.any([reading.signal, left]))
+        void this.#deliver(operation, after, reply, AbortSignal.any([reading.signal, left]))
           .catch(() => {}) // the client is gone
           .then(() => attached.get(id) === reading && attached.delete(id));
         return;
@@ -168,7 +168,7 @@ export class Session implements Service {
       case "input":
       case "resize":
         // Not awaited: a program that reads nothing must not hold up the others. The client waits for `taken`.
-        if (known !== undefined) void this.#input(known, message, data, say).catch(() => {});
+        if (known !== undefined) void this.#input(known, message, data, reply).catch(() => {});
         return;
       default:
         message satisfies never;
@@ -178,15 +178,15 @@ export class Session implements Service {
   async #deliver(
     operation: Operation,
     after: number,
-    say: (message: ServerMessage, data?: Uint8Array) => Promise<void>,
+    reply: (message: ServerMessage, data?: Uint8Array) => Promise<void>,
     signal: AbortSignal,
   ): Promise<void> {
     const { id } = operation;
     for await (const event of operation.after(after, signal)) {
       if (event.type === "output") {
         const { data, ...head } = event;
-        await say({ id, ...head }, data);
-      } else await say({ id, ...event });
+        await reply({ id, ...head }, data);
+      } else await reply({ id, ...event });
     }
   }
 
@@ -194,13 +194,13 @@ export class Session implements Service {
     operation: Operation,
     message: Extract<ClientMessage, { type: "input" | "resize" }>,
     data: Buffer,
-    say: (message: ServerMessage) => Promise<void>,
+    reply: (message: ServerMessage) => Promise<void>,
   ): Promise<void> {
     const { id } = operation;
     const upload = this.#files.upload(id);
     if (upload !== undefined) {
       if (message.type !== "input") return;
-      await say({ type: "taken", id, offset: await upload.take(message.offset, data, message.end ?? false) });
+      await reply({ type: "taken", id, offset: await upload.take(message.offset, data, message.end ?? false) });
       return;
     }
     if (!operation.isCommand) return; // it is over, or takes none
@@ -209,7 +209,7 @@ export class Session implements Service {
         ? { data, offset: message.offset, end: message.end ?? false }
         : { data, offset: 0, terminal: { columns: message.columns, rows: message.rows } };
     const offset = await this.#commands.input(operation, input);
-    if (message.type === "input") await say({ type: "taken", id, offset });
+    if (message.type === "input") await reply({ type: "taken", id, offset });
   }
 
   /** The operation of that id; begins it if it is new. */

@@ -46,20 +46,20 @@ export function guardedMemory(world: GuardWorld): Memory {
   function look(): void {
     const { used, limit } = world.usage();
     const reserve = reserveOf(limit);
-    const room = limit - reserve - used;
+    const headroom = limit - reserve - used;
     if (Math.abs(used - noted.used) > reserve) {
       const runUid = used > limit / 2 ? (largest()?.runUid ?? "") : "";
       if (runUid !== noted.runUid) world.note(runUid);
       noted = { runUid, used };
     }
-    if (room > 0) quietUntil = 0;
+    if (headroom > 0) quietUntil = 0;
     else if (clock.monotonic() >= quietUntil) {
       const { key = "", members = [] } = largest() ?? {};
       if (killed.has(key)) killed.set(key, true);
       for (const { pid } of members) processes.signal(pid, "SIGKILL");
       quietUntil = clock.monotonic() + releaseMs;
     }
-    const ms = killed.size === 0 ? latestMs : Math.min(latestMs, Math.max(soonestMs, room / fillRate));
+    const ms = killed.size === 0 ? latestMs : Math.min(latestMs, Math.max(soonestMs, headroom / fillRate));
     cancel = clock.after(ms, look);
   }
 

@@ -49,7 +49,7 @@ export interface ArtifactsDeps {
 }
 
 /** The maximum number of consecutive attempts that receive no data. It allows time for an agent that has just started. */
-const maxFruitless = 8;
+const maxEmptyAttempts = 8;
 
 /** Pauses between tries in milliseconds, doubled from the first to the longest. */
 const firstPauseMs = 200;
@@ -104,17 +104,17 @@ async function receive(
   download: Download,
   { signal, onProgress }: DownloadOptions,
 ): Promise<void> {
-  for (let tries = 0, fruitless = 0; !download.complete; tries++) {
+  for (let tries = 0, emptyAttempts = 0; !download.complete; tries++) {
     const before = download.size;
     try {
       await download.receive((start) => open(deps, entry, start, tries, { signal, onProgress }));
       if (!download.complete) throw new TransportError("the connection closed before the download was complete");
     } catch (error) {
       signal?.throwIfAborted();
-      fruitless = download.size > before ? 0 : fruitless + 1;
-      if (!isTransient(error) || fruitless >= maxFruitless) throw error;
+      emptyAttempts = download.size > before ? 0 : emptyAttempts + 1;
+      if (!isTransient(error) || emptyAttempts >= maxEmptyAttempts) throw error;
       const asked = error instanceof StatusError ? (error.retryAfterMs ?? 0) : 0;
-      const pauseMs = Math.max(asked, backoff(Math.max(1, fruitless), firstPauseMs, longestPauseMs, deps.random));
+      const pauseMs = Math.max(asked, backoff(Math.max(1, emptyAttempts), firstPauseMs, longestPauseMs, deps.random));
       await sleep(deps.clock, pauseMs, signal);
       signal?.throwIfAborted();
     }

@@ -92,7 +92,7 @@ export interface Cluster extends AsyncDisposable {
 export async function connect({ namespace, ...choice }: ConnectOptions = {}): Promise<Cluster> {
   const connection = openConnection(choice, surroundings());
   const { client, server, close } = connection;
-  const place: ClientContext = {
+  const context: ClientContext = {
     client,
     namespace: namespace ?? connection.namespace,
     clock: systemClock,
@@ -100,31 +100,31 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
   };
   return {
     server,
-    namespace: place.namespace,
+    namespace: context.namespace,
     async createRun(spec, options = {}) {
       options.signal?.throwIfAborted();
-      const { metadata } = await createRun({ metadata: metadataOf("run-", options), spec }, place);
-      return createHandle(executedRun, metadata.name, place, options.signal);
+      const { metadata } = await createRun({ metadata: metadataOf("run-", options), spec }, context);
+      return createHandle(executedRun, metadata.name, context, options.signal);
     },
-    run: (name) => createHandle(executedRun, name, place),
-    openSession: (options) => openSession(options, place),
-    session: (name) => joinSession(createHandle(executedRun, name, place), place),
+    run: (name) => createHandle(executedRun, name, context),
+    openSession: (options) => openSession(options, context),
+    session: (name) => joinSession(createHandle(executedRun, name, context), context),
     async deployFunction(name, spec, signal) {
-      const { status } = await deployFunction({ metadata: { name }, spec }, place, signal);
+      const { status } = await deployFunction({ metadata: { name }, spec }, context, signal);
       if (status?.phase !== "Ready") throw new FunctionNotReadyError(name, status?.message);
     },
     callFunction: async (name, input, options) =>
-      callWithValue(await connection.gateway(), { namespace: place.namespace, name }, input, options),
+      callWithValue(await connection.gateway(), { namespace: context.namespace, name }, input, options),
     async *streamFunction(name, input, options) {
-      yield* streamValues(await connection.gateway(), { namespace: place.namespace, name }, input, options);
+      yield* streamValues(await connection.gateway(), { namespace: context.namespace, name }, input, options);
     },
     async createWorkflowRun(spec, options = {}) {
       options.signal?.throwIfAborted();
       const prefix = `${spec.workflowRef?.name ?? "workflow"}-`;
-      const { metadata } = await createWorkflowRun({ metadata: metadataOf(prefix, options), spec }, place);
-      return createHandle(executedWorkflowRun, metadata.name, place, options.signal);
+      const { metadata } = await createWorkflowRun({ metadata: metadataOf(prefix, options), spec }, context);
+      return createHandle(executedWorkflowRun, metadata.name, context, options.signal);
     },
-    workflowRun: (name) => createHandle(executedWorkflowRun, name, place),
+    workflowRun: (name) => createHandle(executedWorkflowRun, name, context),
     of: (resource) => client.of(resource),
     close,
     [Symbol.asyncDispose]: close,

@@ -86,10 +86,10 @@ export const surroundings = (): ClusterSearchContext => ({
  *
  * @throws NoClusterError if no cluster is configured
  */
-export function openConnection(choice: ClusterChoice, around: ClusterSearchContext): Connection {
-  const access = accessOf(choice, around);
+export function openConnection(choice: ClusterChoice, search: ClusterSearchContext): Connection {
+  const access = accessOf(choice, search);
   const deps = { clock: systemClock, random: systemRandom, logger: silentLogger };
-  const transport = httpTransport({ ...access, ...deps, userAgent: around.userAgent, onWarning: around.onWarning });
+  const transport = httpTransport({ ...access, ...deps, userAgent: search.userAgent, onWarning: search.onWarning });
   const client = createClient(transport);
   let gateway: Promise<Gateway> | undefined;
   return {
@@ -98,7 +98,7 @@ export function openConnection(choice: ClusterChoice, around: ClusterSearchConte
     namespace: access.namespace,
     gateway() {
       gateway ??= findGateway(client)
-        .then((place) => new Gateway(place, access.credentials, systemClock))
+        .then((address) => new Gateway(address, access.credentials, systemClock))
         .catch((error: unknown) => {
           gateway = undefined;
           throw error;
@@ -111,16 +111,16 @@ export function openConnection(choice: ClusterChoice, around: ClusterSearchConte
   };
 }
 
-function accessOf({ kubeconfig, context }: ClusterChoice, around: ClusterSearchContext): ClusterAccess {
-  const files = kubeconfigFiles(kubeconfig, around);
-  if (files.length === 0) return accessInPod({ context }, around);
+function accessOf({ kubeconfig, context }: ClusterChoice, search: ClusterSearchContext): ClusterAccess {
+  const files = kubeconfigFiles(kubeconfig, search);
+  if (files.length === 0) return accessInPod({ context }, search);
   try {
-    return loadClusterAccess({ file: files, context, contents: around.kubeconfigContents }, around.env);
+    return loadClusterAccess({ file: files, context, contents: search.kubeconfigContents }, search.env);
   } catch (error) {
     if (error instanceof NoYamlError) {
       throw new NoClusterError(
         error.message,
-        `Fix the file, or choose another kubeconfig with ${around.option("kubeconfig")}.`,
+        `Fix the file, or choose another kubeconfig with ${search.option("kubeconfig")}.`,
         {
           cause: error,
         },

@@ -84,8 +84,8 @@ export interface Handle<T extends KubeObject & { status?: unknown }> {
 export interface Executed<T extends KubeObject> {
   readonly resource: ResourceType<T>;
   hasEnded(object: T): boolean;
-  logs(name: string, place: ClientContext, options: LogOptions): AsyncIterable<OutputItem>;
-  cancel(name: string, message: string | undefined, place: ClientContext): Promise<unknown>;
+  logs(name: string, context: ClientContext, options: LogOptions): AsyncIterable<OutputItem>;
+  cancel(name: string, message: string | undefined, context: ClientContext): Promise<unknown>;
   artifacts(object: T): readonly ArtifactEntry[];
 }
 
@@ -97,13 +97,13 @@ export interface Executed<T extends KubeObject> {
 export function createHandle<T extends KubeObject & { status?: unknown }>(
   kind: Executed<T>,
   name: string,
-  place: ClientContext,
+  context: ClientContext,
   signal?: AbortSignal,
 ): Handle<T> {
-  const { client, namespace } = place;
+  const { client, namespace } = context;
   const ref: ObjectRef = { name, namespace };
   const get = () => client.of(kind.resource).get(ref);
-  const cancel = async (message?: string) => void (await kind.cancel(name, message, place));
+  const cancel = async (message?: string) => void (await kind.cancel(name, message, context));
   const cancelling = signal && cancelOn(signal, () => cancel("aborted by its creator"));
   const artifacts = async () => kind.artifacts(await get());
   return {
@@ -114,18 +114,18 @@ export function createHandle<T extends KubeObject & { status?: unknown }>(
     artifacts,
     async wait({ signal, onChange } = {}) {
       const options = { until: kind.hasEnded, ...(signal && { signal }), ...(onChange && { onChange }) };
-      const ended = watchObject(kind.resource, ref, options, place);
+      const ended = watchObject(kind.resource, ref, options, context);
       const object = await (cancelling === undefined ? ended : Promise.race([ended, cancelling.failed]));
       if (object === undefined) throw signal?.reason;
       cancelling?.release();
       return object as Ended<T>;
     },
-    logs: (options = {}) => kind.logs(name, place, options),
+    logs: (options = {}) => kind.logs(name, context, options),
     async download(artifact, { to, overwrite = false, signal } = {}) {
       const entry = pick(await artifacts(), artifact, name);
       const isPacked = entry.ref.type === "Directory" && !/\.t(ar\.)?gz$/.test(entry.name);
       const path = to ?? `${entry.name}${isPacked ? ".tar.gz" : ""}`;
-      await createArtifacts({ ...place, files: systemDownloadFiles }).download(entry, path, { overwrite, signal });
+      await createArtifacts({ ...context, files: systemDownloadFiles }).download(entry, path, { overwrite, signal });
       return path;
     },
   };

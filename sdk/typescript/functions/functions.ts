@@ -93,34 +93,34 @@ export const isFunction = ({ spec }: Run): boolean => spec.mode?.function !== un
  * @returns the Run, which is Ready, or has ended because its handler cannot be loaded
  * @throws StatusError 409 if a Run with that name exists and is not a function
  */
-export async function deployFunction(run: New<Run>, place: ClientContext, signal?: AbortSignal): Promise<Run> {
+export async function deployFunction(run: New<Run>, context: ClientContext, signal?: AbortSignal): Promise<Run> {
   const { name } = run.metadata;
-  const before = await orNothing(place.client.of(runs).get({ name, namespace: place.namespace }));
+  const before = await orNothing(context.client.of(runs).get({ name, namespace: context.namespace }));
   if (before !== undefined) {
     if (!isFunction(before)) {
       throw new StatusError(failure(409, "Conflict", `Run "${name}" already exists and is not a function`));
     }
-    await createRun(run, place, { dryRun: "All" }).catch((error: unknown) => {
+    await createRun(run, context, { dryRun: "All" }).catch((error: unknown) => {
       // The name and the quota are checked last, and deleting the old function frees both.
       if (!isAlreadyExists(error) && !isOverQuota(error)) throw error;
     });
-    await endFunction(before, place, signal);
+    await endFunction(before, context, signal);
   }
-  await createRun(run, place);
-  return functionReady(name, place, signal);
+  await createRun(run, context);
+  return functionReady(name, context, signal);
 }
 
 /** Lets a function finish its calls, and deletes it. @throws the signal's reason, in which case the calls continue */
 export async function endFunction(
   { metadata, status }: Run,
-  place: ClientContext,
+  context: ClientContext,
   signal?: AbortSignal,
 ): Promise<void> {
   const { name, uid } = metadata;
-  const ref = { name, namespace: place.namespace };
-  const kind = place.client.of(runs);
+  const ref = { name, namespace: context.namespace };
+  const kind = context.client.of(runs);
   const waitUntil = async (until: (run: Run) => boolean) => {
-    await watchObject(runs, ref, { until, ...(signal && { signal }) }, place);
+    await watchObject(runs, ref, { until, ...(signal && { signal }) }, context);
     signal?.throwIfAborted();
   };
   signal?.throwIfAborted();

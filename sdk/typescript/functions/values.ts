@@ -34,8 +34,8 @@ function replacer(key: string, value: unknown): unknown {
   const isOpaque = tag !== "Object" && tag !== "Array" && Object.keys(value).length === 0;
   if (isOpaque && value instanceof Error) return { name: value.name, message: value.message };
   if (!isOpaque && !(Symbol.asyncIterator in value)) return value;
-  const place = key === "" ? "" : ` in the field ${JSON.stringify(key)}`;
-  throw new TypeError(`the ${value.constructor?.name ?? tag}${place} cannot be sent as JSON; convert it first`);
+  const location = key === "" ? "" : ` in the field ${JSON.stringify(key)}`;
+  throw new TypeError(`the ${value.constructor?.name ?? tag}${location} cannot be sent as JSON; convert it first`);
 }
 
 function jsonOf(input: unknown): Buffer {

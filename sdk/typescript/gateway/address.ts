@@ -2,15 +2,7 @@ import { gatewayAddress } from "#api/gateway-api.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";
-import { systemCas } from "./gateway.ts";
-
-/** The URL of a gateway, and the CA that verifies its certificate. */
-export interface GatewayAddress {
-  /** The URL of the gateway, such as `https://gateway.example.com`. */
-  readonly url: string;
-  /** The CA certificates to trust, in PEM format. Default: the CAs that Node.js trusts. */
-  readonly ca?: string | undefined;
-}
+import { type GatewayAddress, systemCas } from "./gateway.ts";
 
 /**
  * The cluster has no gateway, or has not published its address.

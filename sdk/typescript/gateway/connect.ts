@@ -14,8 +14,7 @@ import { SessionEndedError } from "#sdk/sessions/errors.ts";
 import { type OpenSessionOptions, sessionRun } from "#sdk/sessions/open.ts";
 import { checkOpeningOptions, finishOpening, type SessionStatus } from "#sdk/sessions/opening.ts";
 import type { Sandbox } from "#sdk/sessions/sandbox.ts";
-import type { GatewayAddress } from "./address.ts";
-import { Gateway } from "./gateway.ts";
+import { Gateway, type GatewayAddress } from "./gateway.ts";
 import { TaskApi } from "./task-api.ts";
 
 /** Options for {@link connectGateway}. */
@@ -71,12 +70,12 @@ const whyEnded = ({ name, phase, reason, message }: Task) =>
  * not send a request.
  */
 export function connectGateway(options: GatewayOptions): GatewayClient {
-  const { token, namespace = "default", retryTimeoutMs = 120_000, ...place } = options;
+  const { token, namespace = "default", retryTimeoutMs = 120_000, ...address } = options;
   if (!(retryTimeoutMs >= 0)) throw new RangeError(`retryTimeoutMs must be 0 or more, but it is ${retryTimeoutMs}`);
   const headers = async () => ({
     authorization: `Bearer ${(typeof token === "string" ? token : await token()).trim()}`,
   });
-  const gateway = new Gateway(place, async () => ({ headers: await headers() }), clock);
+  const gateway = new Gateway(address, async () => ({ headers: await headers() }), clock);
   const tasks = new TaskApi({ gateway, namespace, retryTimeoutMs, clock, random });
   const { at } = tasks;
   const wait = (name: string, signal?: AbortSignal) => tasks.until(at`/tasks/${name}`, () => false, signal);
@@ -92,23 +91,23 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
     const opened = await tasks.until(path, observe, signal, () => !hasReason);
     if (opened.done) throw new SessionEndedError(whyEnded(opened));
     const { openWebSocket } = await import("#kube/web-socket.ts");
-    const url = place.url.replace(/^http/, "ws").replace(/\/$/, "") + at`/sessions/${name}/connect`;
+    const url = address.url.replace(/^http/, "ws").replace(/\/$/, "") + at`/sessions/${name}/connect`;
     const target = {
       url,
       protocols: [sessionProtocol],
-      tls: { ca: place.ca },
+      tls: { ca: address.ca },
       what: `session ${name}`,
       now: () => clock.now(),
       onClose() {},
     };
-    const line = new SessionConnection({
+    const connection = new SessionConnection({
       clock,
       random,
       open: async (signal) => openWebSocket({ ...target, headers: await headers(), signal }),
       whyOver: () => tasks.ask({ method: "GET", path }).then((now) => (isOpen(now) ? undefined : whyEnded(now))),
     });
-    await line.whenConnected(signal);
-    return Object.assign(new ConnectedSession(line, random, () => tasks.ask({ method: "DELETE", path })), { name });
+    await connection.whenConnected(signal);
+    return Object.assign(new ConnectedSession(connection, random, () => tasks.ask({ method: "DELETE", path })), { name });
   }
 
   return {

@@ -7,7 +7,14 @@ import { statusError } from "#kube/http-status.ts";
 import type { Credentials } from "#kube/http-transport.ts";
 import type { Clock } from "#kube/ports.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
-import type { GatewayAddress } from "./address.ts";
+
+/** The URL of a gateway, and the CA that verifies its certificate. */
+export interface GatewayAddress {
+  /** The URL of the gateway, such as `https://gateway.example.com`. */
+  readonly url: string;
+  /** The CA certificates to trust, in PEM format. Default: the CAs that Node.js trusts. */
+  readonly ca?: string | undefined;
+}
 
 export interface GatewayRequest {
   readonly method: "GET" | "POST" | "DELETE";

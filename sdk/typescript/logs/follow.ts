@@ -8,7 +8,7 @@ const firstPauseMs = 100;
 const longestPauseMs = 5000;
 
 /** After so long without any answer the last error is the caller's, in milliseconds. */
-const patienceMs = 120_000;
+const reconnectTimeoutMs = 120_000;
 
 export interface FollowDeps {
   readonly clock: Clock;
@@ -36,24 +36,24 @@ export async function* followFrom(
   const { clock, random, itemsIn } = deps;
   let { cursor, stream: opened } = first;
   let failures = 0;
-  let heard = clock.monotonic();
+  let lastReceivedAt = clock.monotonic();
   while (!signal?.aborted) {
     try {
       const stream = opened ?? (await open(cursor));
       opened = undefined;
-      heard = clock.monotonic();
+      lastReceivedAt = clock.monotonic();
       for await (const line of stream) {
         if ("status" in line && line.status !== undefined) throw new StatusError(line.status);
         // Only now: a stream that breaks as soon as it is open is a failure like any other.
         failures = 0;
         cursor = line.cursor ?? cursor;
         yield "messages" in line ? itemsIn(line) : [line];
-        heard = clock.monotonic();
+        lastReceivedAt = clock.monotonic();
       }
       return;
     } catch (error) {
       if (signal?.aborted) return;
-      if (!isTransient(error) || clock.monotonic() - heard > patienceMs) throw error;
+      if (!isTransient(error) || clock.monotonic() - lastReceivedAt > reconnectTimeoutMs) throw error;
       const asked = error instanceof StatusError ? (error.retryAfterMs ?? 0) : 0;
       failures++;
       if (failures === 2 && error instanceof Error) deps.onTrouble?.(error);

@@ -18,15 +18,15 @@ beforeEach(async () => {
 });
 afterEach(() => plane.stop());
 
-const place = () => ({ client: plane.client, namespace });
+const context = () => ({ client: plane.client, namespace });
 const run = (runtime: string): Run => ({
   metadata: { uid: "uid", name: "a", namespace: "elsewhere" },
   spec: { runtime, source: { inline: "true" } },
 });
 
 test("a Run is created where the caller is, and only for a Runtime that there is", async () => {
-  expect((await createRun(run("bash"), place())).metadata.namespace).toBe(namespace);
-  await expect(createRun(run("absent"), place())).rejects.toMatchObject({ code: 404 });
+  expect((await createRun(run("bash"), context())).metadata.namespace).toBe(namespace);
+  await expect(createRun(run("absent"), context())).rejects.toMatchObject({ code: 404 });
   expect((await plane.client.of(runs).list({ namespace })).items).toHaveLength(1);
 });
 
@@ -37,12 +37,12 @@ test("whoever may not look at Runtimes may still use them", async () => {
 });
 
 test("a Run is asked to end once, with the reason; one that has ended is left as it is", async () => {
-  await createRun(run("bash"), place());
-  const asked = await cancelRun("a", "enough", place());
+  await createRun(run("bash"), context());
+  const asked = await cancelRun("a", "enough", context());
   expect(asked.spec.termination).toEqual({ mode: "Immediate", message: "enough" });
-  await createRun({ ...run("bash"), metadata: { uid: "uid", name: "b", namespace } }, place());
+  await createRun({ ...run("bash"), metadata: { uid: "uid", name: "b", namespace } }, context());
   const b = await plane.client.of(runs).get({ name: "b", namespace });
   const completionTime = new Date(plane.clock.now()).toISOString();
   await plane.client.of(runs).update({ ...b, status: { phase: "Failed", completionTime } }, "status");
-  expect((await cancelRun("b", undefined, place())).spec.termination).toBeUndefined();
+  expect((await cancelRun("b", undefined, context())).spec.termination).toBeUndefined();
 });

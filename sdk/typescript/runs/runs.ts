@@ -24,9 +24,9 @@ export async function requireRuntime(name: string, { client, namespace }: Pick<C
 }
 
 /** Resolves when a Runtime has a ready Pod or zero replicas, or when the signal is aborted. */
-export async function waitForRuntime(name: string, place: ClientContext, signal: AbortSignal): Promise<void> {
+export async function waitForRuntime(name: string, context: ClientContext, signal: AbortSignal): Promise<void> {
   const until = ({ spec, status }: Runtime) => spec.replicas === 0 || (status?.readyReplicas ?? 0) > 0;
-  await watchObject(runtimes, { name, namespace: place.namespace }, { until, signal }, place);
+  await watchObject(runtimes, { name, namespace: context.namespace }, { until, signal }, context);
 }
 
 /**
@@ -38,9 +38,9 @@ export async function waitForRuntime(name: string, place: ClientContext, signal:
 export function waitForRun(
   name: string,
   options: Omit<WatchObjectOptions<Run>, "until">,
-  place: ClientContext,
+  context: ClientContext,
 ): Promise<Run | undefined> {
-  return watchObject(runs, { name, namespace: place.namespace }, { ...options, until: hasEnded }, place);
+  return watchObject(runs, { name, namespace: context.namespace }, { ...options, until: hasEnded }, context);
 }
 
 /**
@@ -50,11 +50,11 @@ export function waitForRun(
  */
 export async function createRun(
   run: Unnamed<Run>,
-  place: Pick<ClientContext, "client" | "namespace">,
+  context: Pick<ClientContext, "client" | "namespace">,
   { dryRun }: Pick<CreateOptions, "dryRun"> = {},
 ): Promise<Run> {
-  await requireRuntime(run.spec.runtime, place);
-  const { client, namespace } = place;
+  await requireRuntime(run.spec.runtime, context);
+  const { client, namespace } = context;
   const metadata = { ...run.metadata, namespace };
   return client.of(runs).create({ ...run, metadata }, { fieldValidation: "Strict", dryRun });
 }

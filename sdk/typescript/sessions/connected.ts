@@ -1,3 +1,4 @@
+import type { OutputPiece } from "./sandbox.ts";
 import type {
   CommandOperation,
   OperationInfo,
@@ -9,7 +10,7 @@ import type { Random } from "#kube/ports.ts";
 import type { SessionConnection } from "./connection.ts";
 import { OperationFailedError, withOutput } from "./errors.ts";
 import { bytesOf } from "./remote-input.ts";
-import type { OutputPiece, RemoteOperation } from "./remote-operation.ts";
+import type { RemoteOperation } from "./remote-operation.ts";
 import type { CommandOptions, Content, Sandbox, SessionCommand, SpawnOptions } from "./sandbox.ts";
 
 /** What {@link Sandbox.exec} keeps of the output in bytes. More is an error: {@link Sandbox.spawn} has no limit. */

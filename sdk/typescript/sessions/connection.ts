@@ -18,7 +18,7 @@ import { RemoteOperation } from "./remote-operation.ts";
 const firstPauseMs = 20;
 const longestPauseMs = 2000;
 /** A cluster that cannot be reached for so long is given up. */
-const patienceMs = 120_000;
+const reconnectTimeoutMs = 120_000;
 
 export interface ConnectionDeps {
   readonly clock: Clock;
@@ -170,7 +170,7 @@ export class SessionConnection {
       }
       if (error.code !== 429 && error.code < 500) return error;
     } else if (!(error instanceof TransportError)) return error;
-    return aloneMs > patienceMs ? error : undefined;
+    return aloneMs > reconnectTimeoutMs ? error : undefined;
   }
 
   #end(why: unknown): void {

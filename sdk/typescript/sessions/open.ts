@@ -51,16 +51,16 @@ export function sessionRun(options: OpenSessionOptions): Unnamed<Run> {
 }
 
 /** Creates a session, waits until it is Ready, and connects to it. If that fails, the session is cancelled. */
-export async function openSession(options: OpenSessionOptions, place: ClientContext): Promise<Session> {
+export async function openSession(options: OpenSessionOptions, context: ClientContext): Promise<Session> {
   checkOpeningOptions(options);
-  const { name } = (await createRun(sessionRun(options), place)).metadata;
+  const { name } = (await createRun(sessionRun(options), context)).metadata;
   const created: NewSession<Session> = {
     name,
     async connect(signal, onStatus) {
-      await whenReady(name, place, signal, onStatus);
-      return joinSession(createHandle(executedRun, name, place), place, signal);
+      await whenReady(name, context, signal, onStatus);
+      return joinSession(createHandle(executedRun, name, context), context, signal);
     },
-    cancel: (message) => cancelRun(name, message, place),
+    cancel: (message) => cancelRun(name, message, context),
   };
-  return finishOpening(created, options, place.clock);
+  return finishOpening(created, options, context.clock);
 }

@@ -1,17 +1,8 @@
+import type { OutputPiece } from "./sandbox.ts";
 import type { ClientMessage, ServerMessage, SessionOperation, SessionResult } from "#api/session-api.ts";
 import { unreadOutputToDiscard } from "#api/session-output.ts";
 import { OperationFailedError } from "./errors.ts";
 import { RemoteInput } from "./remote-input.ts";
-
-/** A chunk of a command's output. */
-export interface OutputPiece {
-  /** The stream that the command wrote to. */
-  readonly stream: "stdout" | "stderr";
-  /** The bytes of the chunk. */
-  readonly data: Buffer;
-  /** Output before this piece is missing: another client read it, or it came from a background command that nobody read. */
-  readonly afterGap?: true;
-}
 
 /**
  * The server buffers output until it is acknowledged, and blocks the program meanwhile. The client acknowledges after this many

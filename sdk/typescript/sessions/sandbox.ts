@@ -1,5 +1,4 @@
 import type { OperationInfo, SessionFile, TerminalSize } from "#api/session-api.ts";
-import type { OutputPiece } from "./remote-operation.ts";
 
 /** A string, bytes, or a stream of bytes. A stream is read only as fast as the session accepts it. */
 export type Content = string | Uint8Array | AsyncIterable<Uint8Array>;
@@ -46,6 +45,16 @@ export interface CommandResult {
   readonly signal?: string;
   /** A human-readable explanation, for example that the command ran out of memory. */
   readonly message?: string;
+}
+
+/** A chunk of a command's output. */
+export interface OutputPiece {
+  /** The stream that the command wrote to. */
+  readonly stream: "stdout" | "stderr";
+  /** The bytes of the chunk. */
+  readonly data: Buffer;
+  /** Output before this piece is missing: another client read it, or it came from a background command that nobody read. */
+  readonly afterGap?: true;
 }
 
 /** A running command in a session. */

@@ -22,7 +22,7 @@ export interface Session extends Sandbox {
 /** Waits until a session accepts connections. @throws SessionEndedError if it never will */
 export async function whenReady(
   name: string,
-  place: ClientContext,
+  context: ClientContext,
   signal?: AbortSignal,
   onStatus?: (status: SessionStatus) => void,
 ): Promise<Run> {
@@ -32,9 +32,9 @@ export async function whenReady(
   };
   const run = await watchObject(
     runs,
-    { name, namespace: place.namespace },
+    { name, namespace: context.namespace },
     { until, onChange: ({ status }) => onStatus?.(status ?? {}), ...(signal && { signal }) },
-    place,
+    context,
   );
   if (run === undefined) throw signal?.reason;
   if (run.status?.phase !== "Ready") throw new SessionEndedError(whyEnded(run));
@@ -47,16 +47,16 @@ function whyEnded({ metadata, status }: Run): string {
 }
 
 /** Connects to a session that is Ready. @throws StatusError if the request is rejected, SessionEndedError */
-export async function joinSession(run: Handle<Run>, place: ClientContext, signal?: AbortSignal): Promise<Session> {
-  const { clock, random } = place;
-  const line = new SessionConnection({
+export async function joinSession(run: Handle<Run>, context: ClientContext, signal?: AbortSignal): Promise<Session> {
+  const { clock, random } = context;
+  const connection = new SessionConnection({
     clock,
     random,
     open(signal) {
-      const { transport } = place.client;
+      const { transport } = context.client;
       if (transport.openSocket === undefined) throw new TypeError("this transport does not support WebSockets");
       return transport.openSocket({
-        path: sessionPath(place.namespace, run.name),
+        path: sessionPath(context.namespace, run.name),
         protocols: [sessionProtocol],
         signal,
       });
@@ -66,12 +66,12 @@ export async function joinSession(run: Handle<Run>, place: ClientContext, signal
       return now.status?.phase === "Ready" || now.status?.phase === "Finalizing" ? undefined : whyEnded(now);
     },
   });
-  await line.whenConnected(signal).catch((error: unknown) => {
+  await connection.whenConnected(signal).catch((error: unknown) => {
     // For an API group that is not served, the API server returns a 404 without an object name.
     if (!isNotFound(error) || error.status.details?.name !== undefined) throw error;
     throw new SessionEndedError(
       "the cluster does not serve the Session API; install the Helm chart with runExtensionAPI.enabled=true",
     );
   });
-  return Object.assign(new ConnectedSession(line, random, () => drainRun(run.name, place)), { run });
+  return Object.assign(new ConnectedSession(connection, random, () => drainRun(run.name, context)), { run });
 }

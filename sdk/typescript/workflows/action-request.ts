@@ -140,12 +140,12 @@ export async function performAction(
 export async function stopWorkflowRun(
   name: string,
   message: string | undefined,
-  place: ClientContext,
+  context: ClientContext,
   options?: RequestOptions,
 ): Promise<void> {
   const parameters = message === undefined ? {} : { stop: { message } };
   try {
-    await performAction({ namespace: place.namespace, name, action: "Stop", parameters }, place, options);
+    await performAction({ namespace: context.namespace, name, action: "Stop", parameters }, context, options);
   } catch (error) {
     if (!(error instanceof ActionError && error.reason === "WorkflowCompleted")) throw error;
   }

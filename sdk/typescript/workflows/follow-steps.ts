@@ -29,20 +29,20 @@ export interface FollowSteps {
 export async function followSteps(
   run: WorkflowRun,
   { begun, show, attempt, onCaughtUp, onChange, signal }: FollowSteps,
-  place: ClientContext,
+  context: ClientContext,
 ): Promise<WholeRun | undefined> {
-  const streams = new StepStreams(show, place);
+  const streams = new StepStreams(show, context);
   const caughtUp = streams.earlier(begun).then(onCaughtUp);
   const see = (now: WholeRun) => {
     streams.current(now.run, now.used, attempt);
     onChange?.(now);
   };
   try {
-    const ended = await watchWorkflowRun(run, { onChange: see, signal }, place);
+    const ended = await watchWorkflowRun(run, { onChange: see, signal }, context);
     await caughtUp;
     if (ended !== undefined) {
       // An attempt may have come and gone between two sights.
-      const { steps } = stepRuns(ended.run, await readFamily(ended.run, place));
+      const { steps } = stepRuns(ended.run, await readFamily(ended.run, context));
       await streams.earlier(steps.filter((step) => attempt === undefined || step.attempt === attempt));
       see(ended);
     }

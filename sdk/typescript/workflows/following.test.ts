@@ -8,12 +8,12 @@ import { StepStreams } from "./step-streams.ts";
 import { readUsedRuns, UsedRunsWatch } from "./used-runs-watch.ts";
 
 let world: ActionWorld;
-let place: ClientContext;
+let context: ClientContext;
 let watch: UsedRunsWatch;
 beforeEach(async () => {
   world = await new ActionWorld().start();
-  place = { client: world.plane.client, clock: world.plane.clock, random: seededRandom(1), namespace };
-  watch = new UsedRunsWatch(place, () => {});
+  context = { client: world.plane.client, clock: world.plane.clock, random: seededRandom(1), namespace };
+  watch = new UsedRunsWatch(context, () => {});
   const jobs = { a: job(["one", "two"]), b: job(["one"]) };
   await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs } });
   await world.plane.create(workflows, {
@@ -31,7 +31,7 @@ beforeEach(async () => {
 
 test("the runs below a run are watched as they are read, on every level", async () => {
   expect(watch.runs().size).toBe(2);
-  expect(watch.runs()).toEqual(await readUsedRuns(await world.target("ci"), place));
+  expect(watch.runs()).toEqual(await readUsedRuns(await world.target("ci"), context));
 });
 
 test("jobs are shown beside each other, also those of used Workflows; the steps of one job one after the other", async () => {
@@ -42,7 +42,7 @@ test("jobs are shown beside each other, also those of used Workflows; the steps 
   const streams = new StepStreams(({ path }) => {
     shown.push(path.join("/"));
     return logs.promise;
-  }, place);
+  }, context);
   streams.current(await world.target("ci"), watch.runs());
   expect(shown.splice(0).sort()).toEqual(["call/deep/a/one", "call/deep/b/one", "own/one"]);
   logs.resolve();

@@ -23,14 +23,14 @@ export function watchGates(
   signal: AbortSignal,
 ): void {
   const informer = createInformer(deps.client, workflowRuns, deps);
-  const told = new Map<string, AbortController>();
+  const announced = new Map<string, AbortController>();
   informer.onChange((old, next) => {
     const waiting = gatesOf(next);
-    for (const key of gatesOf(old).keys()) if (!waiting.has(key)) told.get(key)?.abort();
+    for (const key of gatesOf(old).keys()) if (!waiting.has(key)) announced.get(key)?.abort();
     for (const [key, gate] of waiting) {
-      if (told.has(key)) continue;
+      if (announced.has(key)) continue;
       const over = new AbortController();
-      told.set(key, over);
+      announced.set(key, over);
       onGate(gate, over.signal);
     }
   });

@@ -17,14 +17,14 @@ import { type StepRun, stepRuns } from "./step-runs.ts";
  */
 export async function* readWorkflowLog(
   name: string,
-  place: ClientContext,
+  context: ClientContext,
   { follow = true, signal }: LogOptions = {},
 ): AsyncGenerator<OutputItem> {
-  const { client, namespace } = place;
+  const { client, namespace } = context;
   const run = await client.of(workflowRuns).get({ name, namespace }, signal);
-  const { steps: begun } = stepRuns(run, await readFamily(run, place));
+  const { steps: begun } = stepRuns(run, await readFamily(run, context));
   if (!follow || hasEnded(run.status?.phase)) {
-    for (const step of begun) yield* readStepLog(step, place, { follow: false, signal });
+    for (const step of begun) yield* readStepLog(step, context, { follow: false, signal });
     return;
   }
   const leaving = new AbortController();
@@ -33,11 +33,11 @@ export async function* readWorkflowLog(
   const merged = new PassThrough({ objectMode: true });
   setMaxListeners(0, merged, ending);
   const show = async (step: StepRun) => {
-    for await (const item of readStepLog(step, place, { follow: !step.earlier, signal: ending })) {
+    for await (const item of readStepLog(step, context, { follow: !step.earlier, signal: ending })) {
       if (!merged.write(item)) await once(merged, "drain", { signal: ending });
     }
   };
-  followSteps(run, { begun, show, signal: ending }, place).then(
+  followSteps(run, { begun, show, signal: ending }, context).then(
     () => merged.end(),
     (error: Error) => (ending.aborted ? merged.end() : merged.destroy(error)),
   );
@@ -51,15 +51,15 @@ export async function* readWorkflowLog(
 /** A log that cannot be read is told in its place: the others are there. */
 async function* readStepLog(
   { runName, path, attempt, unconfirmed }: StepRun,
-  place: ClientContext,
+  context: ClientContext,
   options: LogOptions,
 ): AsyncGenerator<OutputItem> {
   try {
-    for await (const item of readRunLog(runName, place, options)) yield { ...item, step: path };
+    for await (const item of readRunLog(runName, context, options)) yield { ...item, step: path };
   } catch (error) {
     if (options.signal?.aborted || (unconfirmed && isNotFound(error))) return;
     if (!(error instanceof StatusError)) throw error;
-    const time = new Date(place.clock.now()).toISOString();
+    const time = new Date(context.clock.now()).toISOString();
     yield { step: path, attempt, time, stream: "system", message: `the output cannot be read: ${error.message}` };
   }
 }

@@ -17,11 +17,11 @@ export class StepStreams {
   /** By chain: the Run that is still to be created, and what was opened last. */
   readonly #awaited = new Map<string, { readonly step: StepRun; readonly watching: AbortController }>();
   readonly #last = new Map<string, Promise<void>>();
-  readonly #place: ClientContext;
+  readonly #context: ClientContext;
 
-  constructor(show: (step: StepRun) => Promise<void>, place: ClientContext) {
+  constructor(show: (step: StepRun) => Promise<void>, context: ClientContext) {
     this.#show = show;
-    this.#place = place;
+    this.#context = context;
   }
 
   /** Shows what earlier attempts have printed, of each job in order. @returns when that is done */
@@ -60,7 +60,7 @@ export class StepStreams {
   }
 
   async #openWhenCreated(step: StepRun): Promise<void> {
-    const { client, namespace } = this.#place;
+    const { client, namespace } = this.#context;
     const watching = new AbortController();
     this.#awaited.set(chainOf(step), { step, watching });
     const options = {

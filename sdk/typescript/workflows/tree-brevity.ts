@@ -4,13 +4,13 @@ import type { TreeNode } from "./tree-model.ts";
 const quotedLength = 60;
 
 /** Without the messages that only quote why a part failed: that stands at the part. */
-export function saidOnce(node: TreeNode): TreeNode {
+export function withoutRepeatedMessages(node: TreeNode): TreeNode {
   const isQuoted = ({ phase, message }: TreeNode) => {
     const [beginning] = message?.slice(0, quotedLength).split("\n") ?? [];
     return phase === "Failed" && beginning !== undefined && node.message?.includes(`(${beginning.trimEnd()}`);
   };
   const repeats = node.children.some(isQuoted);
-  return { ...node, children: node.children.map(saidOnce), ...(repeats && { message: undefined }) };
+  return { ...node, children: node.children.map(withoutRepeatedMessages), ...(repeats && { message: undefined }) };
 }
 
 /** What people look for, the most urgent first. */

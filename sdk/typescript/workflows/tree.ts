@@ -3,7 +3,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { cut, type Paint, paint, printable, size } from "../text.ts";
-import { condensed, saidOnce } from "./tree-brevity.ts";
+import { condensed, withoutRepeatedMessages } from "./tree-brevity.ts";
 import { runNode, type TreeNode, treeOf } from "./tree-model.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
@@ -42,7 +42,7 @@ const signs: Readonly<Record<TreeNode["phase"], readonly [sign: string, color: P
 /** The WorkflowRun as a tree of jobs and steps: phases, durations, reasons, outputs and artifacts, one line each. */
 export function renderTree(run: WorkflowRun, options: TreeOptions): string[] {
   const { height = Number.POSITIVE_INFINITY } = options;
-  const tree = saidOnce(treeOf(run, options.now, options.order, options.used));
+  const tree = withoutRepeatedMessages(treeOf(run, options.now, options.order, options.used));
   let lines = renderNode(tree, "", "", options);
   for (let most = height; lines.length > height && most > 0; most = Math.floor(most * 0.7)) {
     lines = renderNode(condensed(tree, most), "", "", options);
@@ -96,6 +96,6 @@ function artifactText({ name, type, sizeBytes, digest }: ArtifactRef): string {
 }
 
 function line(before: string, text: string, style: Paint, { color = false, width }: TreeOptions): string {
-  const room = width === undefined ? text : cut(text, width - before.length);
-  return color ? `${paint(before, "dim")}${paint(room, style)}` : `${before}${room}`.trimEnd();
+  const fitted = width === undefined ? text : cut(text, width - before.length);
+  return color ? `${paint(before, "dim")}${paint(fitted, style)}` : `${before}${fitted}`.trimEnd();
 }

@@ -18,9 +18,9 @@ export const childrenOf = ({ metadata }: WorkflowRun): string => `${labels.workf
 /** The WorkflowRuns that jobs of a run, and theirs, are now. Who may not list WorkflowRuns sees none. */
 export async function readUsedRuns(
   run: WorkflowRun,
-  place: Pick<ClientContext, "client" | "namespace">,
+  context: Pick<ClientContext, "client" | "namespace">,
 ): Promise<UsedRuns> {
-  const { client, namespace } = place;
+  const { client, namespace } = context;
   const used = new Map<string, WorkflowRun>();
   let parents = [run].filter(usesWorkflows);
   for (let level = 1; level < maxLevels && parents.length > 0; level++) {
@@ -39,13 +39,13 @@ export async function readUsedRuns(
 
 /** Keeps an eye on the WorkflowRuns that jobs of a run, and theirs, are: one watch for each run that uses Workflows. */
 export class UsedRunsWatch {
-  readonly #place: ClientContext;
+  readonly #context: ClientContext;
   readonly #onChange: () => void;
   readonly #ending = new AbortController();
   readonly #informers = new Map<string, Informer<WorkflowRun>>();
 
-  constructor(place: ClientContext, onChange: () => void) {
-    this.#place = place;
+  constructor(context: ClientContext, onChange: () => void) {
+    this.#context = context;
     this.#onChange = onChange;
   }
 
@@ -53,7 +53,7 @@ export class UsedRunsWatch {
   see(run: WorkflowRun, level = 1): void {
     const { uid } = run.metadata;
     if (level >= maxLevels || !usesWorkflows(run) || this.#informers.has(uid) || this.#ending.signal.aborted) return;
-    const { client, namespace, clock, random } = this.#place;
+    const { client, namespace, clock, random } = this.#context;
     const options = { clock, random, logger: silentLogger, namespace, labelSelector: childrenOf(run) };
     const informer: Informer<WorkflowRun> = createInformer(client, workflowRuns, options);
     this.#informers.set(uid, informer);

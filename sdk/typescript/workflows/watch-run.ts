@@ -28,19 +28,19 @@ export interface WatchRunOptions {
 export async function watchWorkflowRun(
   first: WorkflowRun,
   { onChange, signal }: WatchRunOptions,
-  place: ClientContext,
+  context: ClientContext,
 ): Promise<WholeRun | undefined> {
   const { name, namespace } = first.metadata;
   let latest = first;
-  const below = new UsedRunsWatch(place, () => onChange({ run: latest, used: below.runs() }));
+  const below = new UsedRunsWatch(context, () => onChange({ run: latest, used: below.runs() }));
   const see = (next: WorkflowRun) => {
     latest = next;
     below.see(next);
     onChange({ run: next, used: below.runs() });
   };
   const until = ({ status }: WorkflowRun) => hasEnded(status?.phase);
-  const watching = watchObject(workflowRuns, { name, namespace }, { until, onChange: see, signal }, place);
+  const watching = watchObject(workflowRuns, { name, namespace }, { until, onChange: see, signal }, context);
   const run = await watching.finally(() => below.stop());
   // The watches of those below may have been behind.
-  return run && { run, used: await readUsedRuns(run, place) };
+  return run && { run, used: await readUsedRuns(run, context) };
 }

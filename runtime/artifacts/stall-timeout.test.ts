@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { Semaphore } from "#runtime/agent/semaphore.ts";
-import { impatientStore } from "#runtime/artifacts/impatient-store.ts";
+import { withStallTimeout } from "#runtime/artifacts/stall-timeout.ts";
 import { type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
 import { createMemoryStore } from "#stores/testing/memory-store.ts";
 
@@ -30,7 +30,7 @@ function make(change: Partial<ArtifactStore> = {}) {
     stallMs: () => 60_000,
     hold: (work: Promise<unknown>) => held.push(work),
   };
-  return { clock, memory, abort, held, store: impatientStore(store, impatience) };
+  return { clock, memory, abort, held, store: withStallTimeout(store, impatience) };
 }
 
 async function* bytes(count: number, before: () => Promise<void> = async () => {}) {

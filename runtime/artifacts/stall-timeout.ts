@@ -1,7 +1,7 @@
 import type { Clock } from "#kube/ports.ts";
 import { type ArtifactStore, type OpenedArtifact, StoreUnavailableError } from "#stores/port.ts";
 
-export interface Impatience {
+export interface StallOptions {
   readonly clock: Clock;
   /** Aborted when nobody wants the answer any more. */
   readonly signal: AbortSignal;
@@ -16,12 +16,12 @@ export interface Impatience {
  * moves: a volume that hangs must not hang who waits for it. A transfer that is merely slow goes on. No call of the system can be
  * taken back, so what was begun goes on, too.
  */
-export function impatientStore(store: ArtifactStore, { clock, signal, stallMs, hold }: Impatience): ArtifactStore {
+export function withStallTimeout(store: ArtifactStore, { clock, signal, stallMs, hold }: StallOptions): ArtifactStore {
   /**
    * @param begin gets a function that tells of progress
    * @param late gets the result that nobody waits for any more
    */
-  async function patiently<T>(
+  async function untilStalled<T>(
     begin: (progress: () => void) => Promise<T>,
     late: (result: T) => unknown = () => {},
   ): Promise<T> {
@@ -49,12 +49,12 @@ export function impatientStore(store: ArtifactStore, { clock, signal, stallMs, h
     }
   }
 
-  const impatient = (opened: OpenedArtifact): OpenedArtifact => ({
+  const stallGuarded = (opened: OpenedArtifact): OpenedArtifact => ({
     sizeBytes: opened.sizeBytes,
     async *read(start, end) {
       const chunks = opened.read(start, end)[Symbol.asyncIterator]();
       for (;;) {
-        const next = await patiently(() => chunks.next());
+        const next = await untilStalled(() => chunks.next());
         if (next.done) return;
         yield next.value;
       }
@@ -62,24 +62,24 @@ export function impatientStore(store: ArtifactStore, { clock, signal, stallMs, h
     async close() {
       const closing = opened.close();
       if (signal.aborted) hold(closing.catch(() => {}));
-      else await patiently(() => closing);
+      else await untilStalled(() => closing);
     },
   });
 
   return {
     driver: store.driver,
     put: (target, bytes, options) =>
-      patiently((progress) => store.put(target, watched(bytes, progress), { ...options, signal })),
+      untilStalled((progress) => store.put(target, watched(bytes, progress), { ...options, signal })),
     open: async (ref) =>
-      impatient(
-        await patiently(
+      stallGuarded(
+        await untilStalled(
           () => store.open(ref),
           (opened) => opened.close(),
         ),
       ),
-    stat: (ref) => patiently(() => store.stat(ref)),
+    stat: (ref) => untilStalled(() => store.stat(ref)),
     list: () => store.list(),
-    delete: (runUid) => patiently(() => store.delete(runUid)),
+    delete: (runUid) => untilStalled(() => store.delete(runUid)),
   };
 }
 

@@ -1,0 +1,16 @@
+import type { ExecuteRequest, ExecutionId, ExecutorClient } from "#runtime/executor-client.ts";
+import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
+
+/** A server under test. */
+export interface Subject {
+  readonly client: ExecutorClient;
+  /** A request for this program under the server's present boot id; each call makes a new Run unless an id is given. */
+  request(program: SimulatedProgram, id?: Partial<ExecutionId>): Promise<ExecuteRequest>;
+}
+
+export interface Check {
+  /** The rule, as a sentence. */
+  readonly name: string;
+  /** Rejects when the rule is broken. */
+  run(subject: Subject): Promise<void>;
+}
