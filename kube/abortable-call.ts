@@ -11,9 +11,10 @@ export interface AbortableCall {
 }
 
 /**
- * Ends a request with its signal. One that waits for a connection cannot be taken back; it is aborted when it has one.
+ * Aborts a request when its signal is aborted. A request that is waiting for a connection cannot be withdrawn, so it is aborted
+ * once it has a connection.
  *
- * @param reject told the reason of the signal, also while the request waits
+ * @param reject called with the signal's reason, even while the request is waiting
  */
 export function abortableCall(signal: AbortSignal, reject: (reason: unknown) => void): AbortableCall {
   let started: Started | undefined;

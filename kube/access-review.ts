@@ -3,7 +3,7 @@ import type { Transport } from "#kube/transport.ts";
 
 const apiVersion = "authorization.k8s.io/v1";
 
-/** What the authorizers of the API server say. */
+/** The decision of the API server's authorizers. */
 export type Access =
   | { readonly allowed: true }
   | {
@@ -12,7 +12,7 @@ export type Access =
       readonly why: string;
     };
 
-/** What somebody wants to do with objects; as in authorization.k8s.io/v1. */
+/** The requested operation, as in authorization.k8s.io/v1. */
 export interface ResourceAttributes {
   readonly verb: string;
   readonly group: string;
@@ -29,9 +29,9 @@ export class MalformedAccessReviewError extends Error {
 }
 
 /**
- * Asks whether somebody may do something (a SubjectAccessReview).
+ * Checks a user's permission with a SubjectAccessReview.
  *
- * @throws StatusError, TransportError, MalformedAccessReviewError when there is no answer: then nothing is permitted
+ * @throws StatusError, TransportError, MalformedAccessReviewError if the check fails; treat that as a denial
  */
 export async function reviewAccess(
   transport: Transport,

@@ -103,7 +103,7 @@ export interface Pod extends KubeObject {
   status?: PodStatus;
 }
 
-/** What a template says of the objects made from it; the name comes from the maker. */
+/** The metadata that a template gives to the objects created from it. The creator chooses the name. */
 export interface TemplateMeta {
   labels?: Record<string, string>;
   annotations?: Record<string, string>;

@@ -4,8 +4,8 @@ import type { Cancel, Clock, Logger } from "#kube/ports.ts";
 import { WriteLedger, type WritePosition } from "#kube/write-ledger.ts";
 
 /**
- * Told of each change: `old` undefined = new here, `next` undefined = gone from here. With selectors, gone may only mean
- * that the object stopped matching them: whoever must know whether it was deleted reads it live.
+ * Called for each change. `old` is undefined for an addition, and `next` is undefined for a removal. With selectors, a removal
+ * may only mean that the object stopped matching, so read it from the API server to confirm a deletion.
  */
 export type ChangeListener<T> = (old: T | undefined, next: T | undefined) => void;
 
@@ -20,7 +20,7 @@ export interface CacheOptions<T extends KubeObject, I extends string> {
   readonly freeze?: boolean;
 }
 
-/** What readers see of a cache. Objects are shared: nobody may change them. */
+/** The read-only view of a cache. The objects are shared, so do not modify them. */
 export interface CacheReader<T extends KubeObject, I extends string = string> {
   readonly size: number;
   get(key: string): T | undefined;
@@ -44,10 +44,10 @@ interface Index<T> {
 }
 
 /**
- * Objects by key, kept up to date by a reflector, with read-your-writes: an object returned by a local write is
- * visible at once, and watch events from before that write do not hide it (see `write-ledger.ts`).
+ * Objects by key, kept up to date by a reflector, with read-your-writes consistency: an object returned by a local write is
+ * visible immediately, and older watch events do not hide it (see `write-ledger.ts`).
  *
- * An object with the key but not the uid of a kept one is another object: listeners see a removal and an addition.
+ * An object with the same key but a different uid is a different object, so listeners see a removal and an addition.
  */
 export class Cache<T extends KubeObject, I extends string = string> implements CacheReader<T, I> {
   readonly #objects = new Map<string, T>();

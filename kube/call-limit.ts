@@ -4,7 +4,7 @@ import { type ApiRequest, TransportError } from "#kube/transport.ts";
 /** Deadline of a call that names none. */
 const DEFAULT_TIMEOUT_MS = 30_000;
 
-/** How long a call may go on: until its deadline, the caller's signal or the end of the transport. */
+/** Limits a call by its deadline, the caller's signal, and the closing of the transport. */
 export interface CallLimit {
   /** The request in words, for messages. */
   readonly what: string;

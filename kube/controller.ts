@@ -54,7 +54,7 @@ export interface Controller {
   metrics(): ControllerMetrics;
 }
 
-/** A pass exceeded its deadline. What to do: find out what it waits for; every wait needs a limit of its own. */
+/** A reconcile pass exceeded its deadline. What to do: find out what it is waiting for, and give that wait a timeout. */
 export class PassOverdueError extends Error {
   override readonly name = "PassOverdueError";
 

@@ -5,8 +5,8 @@ import type { Clock } from "#kube/ports.ts";
 import { type ApiRequest, failure, StatusError, type Transport, TransportError } from "#kube/transport.ts";
 
 /**
- * An API server in the same process. It answers failures by throwing {@link StatusError}; a {@link TransportError}
- * that it throws stands for a lost connection (fault injection). Anything else it throws becomes status 500.
+ * An API server in the same process. It reports failures by throwing {@link StatusError}. A {@link TransportError} simulates a
+ * lost connection (fault injection). Any other error becomes status 500.
  */
 export interface ApiHandler {
   /** Answers one request. The body it gets is its own; what it returns is copied and never changed by callers. */

@@ -7,10 +7,7 @@ import { type Clock, sleep } from "#kube/ports.ts";
  */
 const sliceMs = 10;
 
-/**
- * Does long work in slices, so that the process goes on with everything else meanwhile. The work says where it may be interrupted: it
- * yields there.
- */
+/** Runs long computations in slices, so that the event loop stays responsive. The work yields wherever it may be interrupted. */
 export async function inSlices<T>(work: Work<T>, clock: Clock): Promise<T> {
   let begun = clock.monotonic();
   for (;;) {

@@ -125,7 +125,7 @@ export function diffMergePatch(from: unknown, to: unknown): Json | undefined {
   return Object.keys(patch).length === 0 ? undefined : patch;
 }
 
-/** A member of its own: every object has a `toString`, which is none of its JSON. */
+/** Returns an own property only, because inherited properties such as `toString` are not part of the JSON. */
 export const getOwn = (object: Readonly<Record<string, unknown>>, name: string) =>
   Object.hasOwn(object, name) ? object[name] : undefined;
 

@@ -38,11 +38,11 @@ export class NoYamlError extends Error {
 }
 
 /**
- * Reads a kubeconfig by the rules of kubectl (client-go). Files named in it (tokens, certificates, keys) are read again each time
- * credentials are asked for; plug-ins run again when their credentials have expired or were refused.
+ * Reads a kubeconfig by the rules of kubectl (client-go). Referenced files (tokens, certificates, keys) are read again whenever
+ * credentials are needed. Plugins run again when their credentials expire or are rejected.
  *
- * @param env has the proxies
- * @throws Error that says what is wrong with which file
+ * @param env the environment, for the proxy variables
+ * @throws Error that names the file and the problem
  */
 export function loadClusterAccess(
   choice: KubeconfigChoice = {},

@@ -7,11 +7,11 @@ export interface Lanes<Effect> {
 }
 
 /**
- * Runs all effects, lane by lane, at most `limit` lanes at a time, in the order in which the lanes first appear. Lanes that fail do
- * not hold up the others.
+ * Runs all effects, in order within each lane, with at most `limit` lanes at a time. Lanes start in the order in which they
+ * first appear, and a failed lane does not block the others.
  *
- * @param run may look at a signal of its own and throw to end its lane
- * @throws the first error, once no lane runs any more; an AggregateError when lanes failed in different ways
+ * @param run may throw to end its lane, for example when its signal is aborted
+ * @throws the first error, after all lanes have finished; an AggregateError if lanes failed in different ways
  */
 export async function runLanes<Effect>(
   effects: readonly Effect[],

@@ -24,7 +24,7 @@ export interface LeaseOptions {
   readonly retryPeriodMs?: number;
 }
 
-/** The right to act, while it lasts. */
+/** The leadership of this process, which lasts while it holds the Lease. */
 export interface Leadership {
   /** Aborted when the work has to end: the lease is lost, or the process shuts down. */
   readonly signal: AbortSignal;

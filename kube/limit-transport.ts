@@ -10,8 +10,8 @@ export interface Limits {
 }
 
 /**
- * The same transport for somebody whose right to use it can end: all calls fail at once from that moment. Closing it
- * closes nothing, since others use the transport too.
+ * Wraps a transport for a caller whose permission to use it can expire, such as a leader. After that, all calls fail
+ * immediately. Closing the wrapper does not close the shared transport.
  */
 export function limitTransport(transport: Transport, limits: Limits): Transport {
   const limited = <R>(request: ApiRequest, send: (request: ApiRequest) => Promise<R>): Promise<R> => {

@@ -3,7 +3,7 @@ import type { Cancel, Clock } from "#kube/ports.ts";
 /** A piece is full with so many bytes: the source rests until it is taken. */
 export const pieceBytes = 128 * 1024;
 
-/** A stream that brings so many bytes at once is busy: nobody reads that much as it comes. */
+/** A stream that delivers this many bytes at a time counts as busy, because no person reads that much live. */
 export const busyBytes = 8 * 1024;
 
 export interface PiecesSource {
@@ -20,8 +20,8 @@ export interface PiecesOptions {
 }
 
 /**
- * Bytes that are pushed in parts, for one reader. What a reader does once for each piece costs more than what it does for each byte
- * where pieces are single TLS records, so those of a busy stream can be gathered.
+ * A queue of byte chunks for one reader. When each chunk is a single TLS record, the reader's cost per chunk exceeds its cost
+ * per byte, so the chunks of a busy stream can be batched.
  */
 export class Pieces implements AsyncIterableIterator<Buffer> {
   readonly #source: PiecesSource;

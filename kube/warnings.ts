@@ -1,4 +1,4 @@
-/** What a server says in `Warning` headers (RFC 7234, 5.5), as an API server words them: `299 - "text"`. */
+/** Parses `Warning` headers (RFC 7234, 5.5) in the API server's format: `299 - "text"`. */
 export function warningsIn(header: string | readonly string[] | undefined): readonly string[] {
   const text = typeof header === "string" ? header : (header ?? []).join(", ");
   // Other codes are of caches on the way, which say nothing of the request.

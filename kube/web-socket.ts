@@ -177,6 +177,6 @@ function tlsOptions({ ca, cert, key, servername, rejectUnauthorized }: TlsMateri
   };
 }
 
-/** The beginning of a text, in whole characters: a close frame has room for 123 bytes (RFC 6455, 5.5), and `ws` throws at more. */
+/** Truncates a string at a character boundary. A close frame holds 123 bytes (RFC 6455, 5.5), and `ws` throws if given more. */
 export const closeReason = (text = ""): string =>
   text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(123)).read);

@@ -7,7 +7,7 @@ export interface WholeAnswer extends Pick<Dispatcher.ResponseData, "statusCode" 
   readonly body: Buffer;
 }
 
-/** What a server says of a failure is not longer, in bytes. */
+/** The maximum size of an error response, in bytes. */
 export const maxFailureBytes = 1024 * 1024;
 
 export const tooLarge = (maxBytes: number) => new TransportError(`the response is larger than ${maxBytes} bytes`);

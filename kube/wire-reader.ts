@@ -1,6 +1,6 @@
 /** Protobuf's wire format, reading side. */
 
-/** A message that does not follow the wire format; there is nothing to do but refuse it. */
+/** A message violates the wire format, and must be rejected. */
 export class MalformedMessageError extends Error {
   override readonly name = "MalformedMessageError";
 }

@@ -3,7 +3,7 @@ import { type CST, Parser } from "yaml";
 /** Lists and maps in each other that are read, as the API server of the local cluster takes of JSON; real manifests stay below 100. */
 const maxNesting = 512;
 
-/** Lists and maps of a YAML text stand in each other more often than anybody writes, or as many brackets belong to none. */
+/** A YAML document has implausibly deep nesting, or too many unmatched brackets. */
 export class YamlNestingError extends Error {
   override readonly name = "YamlNestingError";
   /** Where the first one too many begins, in characters. */
@@ -43,9 +43,9 @@ class ShallowParser extends Parser {
 }
 
 /**
- * Refuses a text that the YAML library would take seconds for, and end the stack with: it reads by recursion.
+ * Rejects input on which the recursive YAML parser would take seconds and overflow the stack.
  *
- * @throws YamlNestingError above 512 lists and maps in each other, or 512 pieces that fit nowhere: it makes an error of each
+ * @throws YamlNestingError above 512 levels of nesting, or 512 stray tokens (the parser creates an error for each)
  */
 export function checkYamlNesting(text: string): void {
   for (const _ of new ShallowParser().parse(text)) {

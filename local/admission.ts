@@ -9,11 +9,11 @@ import type { Verdict } from "#webhook/verdict.ts";
 import { controllerUser, systemUser } from "./identities.ts";
 
 /**
- * Our admission rules, asked in the process: the same code that the webhook serves on a real cluster, with the same questions to
- * the API server. The embedded one has no RBAC and answers every access review with yes, so here only the proof of the controller
- * can fail.
+ * Runs the kruntimes admission rules in process. This is the code that the webhook serves on Kubernetes, and it makes the same
+ * API requests. The embedded API server has no RBAC and allows every access review, so only the controller's ownership proof
+ * can fail here.
  *
- * @param identify who stands behind a request
+ * @param identify returns the user who made a request
  */
 export function localAdmission(
   client: () => Client,

@@ -49,7 +49,7 @@ export interface ClusterOptions {
   readonly onExchange?: OnExchange;
 }
 
-/** A cluster in this process; only agents and executors are processes of their own. */
+/** A cluster that runs in this process. Only agents and executors run as separate processes. */
 export interface Cluster {
   readonly client: Client;
   readonly api: ApiServer;

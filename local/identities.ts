@@ -9,5 +9,5 @@ export const controllerUser: UserInfo = {
   groups: ["system:serviceaccounts", "system:serviceaccounts:kruntimes", "system:authenticated"],
 };
 
-/** What runs in the process of the API server and has no name of its own. */
+/** The identity of components that run in the API server's process and have no dedicated user. */
 export const systemUser: UserInfo = { username: "system:kruntimes-local", groups: ["system:masters"] };

@@ -5,7 +5,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 
 const form = new RegExp(`^${sessionsRoot}/${sessionsVersion}/namespaces/([^/]+)/runs/([^/]+)/session$`);
 
-/** `GET .../runs/NAME/session` as a WebSocket; every other upgrade goes on to `others`. */
+/** Serves `GET .../runs/NAME/session` as a WebSocket, and passes every other upgrade to `others`. */
 export function sessionUpgrades(
   sessions: SessionRelay,
   authorized: (authorization: string | undefined) => boolean,

@@ -69,10 +69,11 @@ export type KillCause = "cancelled" | "timed-out";
 /**
  * How an execution ended.
  *
- * - `exited`: by itself; also when somebody else killed it.
+ * - `exited`: the program exited, or something other than the executor killed it.
  * - `cancelled`, `timed-out`: it was still running when the agent called {@link ExecutorClient.cancel} with that cause.
- * - `executor-stopped`: the executor is shutting down and killed it; says nothing about the program.
- * - `start-failed`: no process came to be; `message` says why, exit code 127 (not found) or 126 (not executable) as in shells.
+ * - `executor-stopped`: the executor killed it while shutting down. This implies nothing about the program.
+ * - `start-failed`: no process was created. `message` explains why, and the exit code is 127 (not found) or 126 (not
+ * executable), as in shells.
  */
 export type ExitCause = "exited" | KillCause | "executor-stopped" | "start-failed";
 
@@ -219,9 +220,9 @@ export function executionKey({ runUid, attempt, operation }: ExecutionId): strin
 }
 
 /**
- * The executor has restarted since the boot id was read, so nothing that was started before exists any more.
+ * The executor has restarted since the boot id was read, so all earlier executions are lost.
  *
- * What to do: the attempt is lost; never start it again under the same number.
+ * What to do: treat the attempt as lost, and never start it again with the same number.
  */
 export class BootIdChangedError extends Error {
   override readonly name = "BootIdChangedError";

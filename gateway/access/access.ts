@@ -30,10 +30,10 @@ const maxNewTokenReviews = 64;
 /** How long the API server has for a review, in milliseconds. */
 const reviewTimeoutMs = 2000;
 
-/** Finds out whose token it is; undefined when it is nobody's. */
+/** Returns the user that a token belongs to, or undefined if the token is invalid. */
 export type Authenticate = (token: string) => Promise<Requester | undefined>;
 
-/** Who calls, and what they may do. Without an answer of the API server nobody may do anything. */
+/** Authenticates callers and checks their permissions. If the API server does not respond, every request is denied. */
 export class AccessControl {
   readonly #transport: Transport;
   readonly #authenticate: Authenticate;

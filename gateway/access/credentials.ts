@@ -7,7 +7,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 /** A browser cannot give a WebSocket a header, so it offers its token as a subprotocol, as it does to Kubernetes. */
 const tokenProtocol = "base64url.bearer.authorization.k8s.io.";
 
-/** The value of `Authorization` however it was sent. @throws StatusError 400 for a request in the name of somebody else */
+/** Returns the `Authorization` value, however it was sent. @throws StatusError 400 if the request uses impersonation */
 export function authorizationOf({ headers }: IncomingMessage): string | undefined {
   if (headers["impersonate-user"] !== undefined) {
     throw new StatusError(

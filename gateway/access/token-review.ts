@@ -5,7 +5,7 @@ import type { Authenticate } from "./access.ts";
 const apiVersion = "authentication.k8s.io/v1";
 const timeoutMs = 2000;
 
-/** Has the API server say whose token it is. */
+/** Authenticates tokens with a TokenReview. */
 export function tokenReviews(transport: Transport): Authenticate {
   return async (token) => {
     const answer = await transport.request({

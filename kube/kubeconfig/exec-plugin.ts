@@ -19,11 +19,11 @@ const pluginTimeoutMs = 10 * 60_000;
 const maxOutputBytes = 1024 * 1024;
 
 /**
- * Runs the credential plug-in of a user as client-go does (`plugin/pkg/client/auth/exec/exec.go`): with `KUBERNETES_EXEC_INFO`, with
- * the terminal for its questions, a relative command from the folder of its kubeconfig. What it gave is kept until it expires
- * or was refused.
+ * Runs a user's credential plugin as client-go does (`plugin/pkg/client/auth/exec/exec.go`). The plugin gets
+ * `KUBERNETES_EXEC_INFO` and the terminal for prompts, and a relative command is resolved against the kubeconfig's directory.
+ * The credentials are cached until they expire or are rejected.
  *
- * @param cluster what `provideClusterInfo` hands on
+ * @param cluster the information that `provideClusterInfo` passes to the plugin
  */
 export function execPlugin(user: Entry, exec: Fields, cluster: () => Promise<Fields>, clock: Pick<Clock, "now">) {
   let kept: { readonly credential: ExecCredential; readonly until: number } | undefined;

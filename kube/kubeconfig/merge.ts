@@ -54,6 +54,6 @@ function add(to: Map<string, Entry>, file: string, config: Fields, list: string,
   }
 }
 
-/** What is there as a text; undefined for an empty one, which a kubeconfig has where nothing is meant. */
+/** Returns a non-empty string, or undefined. A kubeconfig uses empty strings for unset fields. */
 export const text = (value: unknown): string | undefined =>
   typeof value === "string" && value !== "" ? value : undefined;

@@ -1,10 +1,11 @@
 import { BlockList, isIP } from "node:net";
 
 /**
- * The proxy for requests to a server: `proxy-url` of its cluster, else what the environment says, by the rules of Go's `httpproxy`,
- * which kubectl follows: `HTTPS_PROXY` or `HTTP_PROXY` by the scheme of the server, none for loopback and what `NO_PROXY` names.
+ * Returns the proxy for a server: the cluster's `proxy-url`, or else the proxy from the environment. Like kubectl, this follows
+ * Go's `httpproxy`: the server's scheme selects `HTTPS_PROXY` or `HTTP_PROXY`, and loopback addresses and hosts in `NO_PROXY`
+ * use no proxy.
  *
- * @throws Error for a proxy that is neither http, https nor socks5
+ * @throws Error if the proxy's scheme is not http, https or socks5
  */
 export function proxyFor(
   server: string,

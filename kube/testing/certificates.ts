@@ -10,7 +10,7 @@ export interface Certificate {
   readonly privateKey: KeyObject;
 }
 
-/** A certificate for `name`, valid for an hour around now; signed by `issuer`, or by itself as an authority. */
+/** Creates a certificate for `name`, valid for an hour around now. It is signed by `issuer`, or is a self-signed CA. */
 export function makeCertificate(name: string, issuer?: Certificate): Certificate {
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const ecdsaWithSha256 = sequence(oid(0x2a, 0x86, 0x48, 0xce, 0x3d, 0x04, 0x03, 0x02));

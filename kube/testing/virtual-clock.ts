@@ -11,11 +11,11 @@ interface Timer {
 }
 
 /**
- * Time stands still until somebody moves it. Timers fire in the order of their due time, then of their creation, so
- * the same calls give the same run.
+ * A clock that moves only when a test advances it. Timers fire in order of their due time, then of their creation, so runs are
+ * deterministic.
  *
- * `advance` and `runNext` are synchronous: promises that a timer resolves continue only after the caller awaits.
- * `elapse` lets them continue between timers, which is what a test of asynchronous code wants.
+ * `advance` and `runNext` are synchronous: promises that a timer resolves continue only after the caller awaits. `elapse` lets
+ * them continue between timers, which suits tests of asynchronous code.
  */
 export class VirtualClock implements Clock {
   /** Milliseconds since this clock was made; timers live on this scale. */

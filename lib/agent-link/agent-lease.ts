@@ -11,7 +11,7 @@ import type { AgentPod } from "./port.ts";
 const checkMs = 60_000;
 const retryMs = 5000;
 
-/** Publishes the endpoint, and restores it if somebody deletes the Lease. Resolves when the signal is aborted. */
+/** Publishes the endpoint, and restores it if the Lease is deleted. Resolves when the signal is aborted. */
 export async function keepEndpointPublished(
   { client, clock, logger }: { readonly client: Client; readonly clock: Clock; readonly logger: Logger },
   pod: AgentPod,
@@ -50,7 +50,7 @@ export async function publishEndpoint(
   await (known === undefined ? api.create(lease) : api.update(lease));
 }
 
-/** @throws Error when the agent has not told it yet */
+/** @throws Error if the agent has not published its endpoint yet */
 export async function publishedEndpoint(client: Client, { namespace, name, uid }: AgentPod): Promise<RunEndpoint> {
   const lease = await orNothing(client.of(leases).get({ namespace, name }));
   const endpointJson = lease?.spec?.holderIdentity === uid ? lease.metadata.annotations?.[annotations.endpoint] : undefined;

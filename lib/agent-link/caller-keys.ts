@@ -49,7 +49,10 @@ export async function publishKey(
   await client.of(configMaps).patch(ref, { data: { ...Object.fromEntries(expired), [replica]: entry } });
 }
 
-/** Whose certificate has that SHA-256 fingerprint; undefined for a stranger. Rejects when nobody can tell. */
+/**
+ * Identifies a caller by its certificate's SHA-256 fingerprint. Returns undefined if it is unknown, and rejects if the lookup
+ * fails.
+ */
 export type IdentifyCaller = (fingerprint: string) => Promise<CallerName | undefined>;
 
 /** Asks the API server only for a key that it does not know: an outage does not keep known callers out. */

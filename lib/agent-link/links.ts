@@ -46,7 +46,7 @@ export interface TlsLinkDeps {
   readonly signal: AbortSignal;
 }
 
-/** On Kubernetes: makes a key for this process, and keeps it told until the signal is aborted. */
+/** On Kubernetes: generates a key for this process, and keeps its fingerprint published until the signal is aborted. */
 export function tlsLink({ installation, ...deps }: TlsLinkDeps): AgentLink {
   if (installation === undefined)
     return () => Promise.reject(new Error("connecting to agents requires --installation"));

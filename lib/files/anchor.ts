@@ -61,8 +61,8 @@ export function openInode(disk: Disk, at: string | Buffer): Promise<Handle> {
 }
 
 /**
- * What an open file lies on, as a text that differs for any two mounts. Two mounts of one volume have one device number, so
- * on Linux it is the kernel's number of the mount, where that is told.
+ * Returns a string that identifies the mount of an open file. Two mounts of one volume share a device number, so on Linux this
+ * uses the kernel's mount ID if it is available.
  */
 export async function mountOf(handle: Handle): Promise<string> {
   return mountNumberOf(handle.fd) ?? `device ${(await handle.stat()).dev}`;

@@ -25,7 +25,10 @@ export function segmentsBelow(root: string, path: string): readonly string[] {
   return segments;
 }
 
-/** Directory and last segment of a path below the root. The root itself has none, and nobody may replace it. */
+/**
+ * Splits a path inside the root into its directory and last segment. The root itself is rejected, because it must not be
+ * replaced.
+ */
 export function splitLeaf(root: string, path: string): { readonly parent: string; readonly leaf: string } {
   const leaf = segmentsBelow(root, path).at(-1);
   if (leaf === undefined) throw new FilesError("Unsafe", path, `${path} is the root itself`);

@@ -27,7 +27,7 @@ export async function mapErrors<T>(path: string, call: () => Promise<T>): Promis
   }
 }
 
-/** Node's messages name descriptors instead of paths, so ours is built from the code. */
+/** Builds a message from the error code, because the messages of Node.js name file descriptors instead of paths. */
 export function toFilesError(path: string, error: unknown): FilesError {
   if (error instanceof FilesError) return error;
   const errno = errnoOf(error);

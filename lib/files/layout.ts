@@ -99,12 +99,15 @@ export function runLayout(root: string, run: RunIdentity): RunLayout {
   };
 }
 
-/** The two places that hold one directory for each Run: working directories of those without a workspace, and files of ours. */
+/**
+ * The two parents of per-Run directories: one for the working directories of Runs without a workspace, and one for the agent's
+ * files.
+ */
 export function runParents(root: string): readonly [string, string] {
   return [`${root}/runs`, `${root}/${reservedDirectory}/runs`];
 }
 
-/** Whether a name can be that of a Run's or a workspace's directory: a Kubernetes name or UID. */
+/** Whether a name is valid for the directory of a Run or a workspace: a Kubernetes name or UID. */
 export function isDirectoryName(name: string): boolean {
   return /^[A-Za-z0-9]([A-Za-z0-9._-]{0,251}[A-Za-z0-9])?$/.test(name);
 }

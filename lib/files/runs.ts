@@ -19,9 +19,9 @@ function skeletonOf(layout: RunLayout): Skeleton {
 }
 
 /**
- * Makes the directories that every program is told of, and an empty outputs file; those for source and inputs are made by who fills them.
- * Doing it again starts afresh. Without a workspace the
- * working directory is emptied: an attempt never sees the files of the one before. With one, it must have been prepared.
+ * Creates the directories that every program receives, and an empty outputs file. The directories for source and inputs are
+ * created by the code that fills them. Calling this again starts over. Without a workspace, the working directory is emptied,
+ * so an attempt never sees the files of the previous attempt. A workspace must already be prepared.
  */
 export async function prepareRun(files: Files, layout: RunLayout): Promise<void> {
   if (layout.workspace === undefined && !files.skeletons?.make(layout.workingDirectory, emptyDirectory)) {
@@ -54,13 +54,13 @@ export async function removeRun(files: Files, layout: RunLayout): Promise<void> 
   if (!files.skeletons?.remove(layout.runDirectory, skeletonOf(layout))) await files.remove(layout.runDirectory);
 }
 
-/** Whether one look shows that the program has left neither outputs nor artifacts. False says nothing. */
+/** A quick check that the program left neither outputs nor artifacts. A false result is inconclusive. */
 export const hasNoResults = (files: Files, layout: RunLayout): boolean =>
   files.skeletons?.areEmpty(layout.attemptDirectory, resultsOf(layout)) ?? false;
 
 /**
- * UIDs of the Runs that have files here, some of them twice: after a restart, those of unknown Runs are removed. One by one, because
- * programs can make as many such names as they like.
+ * Yields the UIDs of the Runs that have files here, possibly with duplicates, so that the files of unknown Runs can be removed
+ * after a restart. It streams them because programs can create any number of such directories.
  */
 export async function* listRuns(files: Files): AsyncGenerator<string> {
   for (const parent of runParents(files.root)) {
@@ -75,9 +75,9 @@ export async function* listRuns(files: Files): AsyncGenerator<string> {
 }
 
 /**
- * The outputs file, cut after `maxBytes`; empty when the Run removed it.
+ * Reads up to `maxBytes` of the outputs file. The result is empty if the Run removed the file.
  *
- * @throws FilesError `Unsafe` or `WrongKind` when something else stands in its place.
+ * @throws FilesError `Unsafe` or `WrongKind` if the file was replaced by something that is not a regular file
  */
 export async function readOutputsFile(files: Files, layout: RunLayout, maxBytes: number): Promise<Uint8Array> {
   try {

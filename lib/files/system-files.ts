@@ -28,7 +28,7 @@ const { O_APPEND, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constant
 /** Numbers the temporary files of this process; a leftover of an earlier one is skipped. */
 let temporary = 0;
 
-/** Files below `root`, an existing directory (which itself may be reached through links: it is ours). */
+/** Gives access to the files in `root`, an existing directory. The root is trusted, so its own path may contain links. */
 export async function openSystemFiles(root: string, disk = pooledDisk): Promise<SystemFiles> {
   const realRoot = await mapErrors(root, () => realpath(root));
   return new SystemFiles(root, realRoot, disk);

@@ -1,7 +1,7 @@
 import type { WorkspaceLayout } from "#files/layout.ts";
 import { type Files, type FilesError, isFilesError } from "#files/port.ts";
 
-/** The files that earlier Runs left in the workspace are gone. Fails the Run with reason WorkspaceLost. */
+/** The files that earlier Runs left in the workspace are lost. The Run fails with the reason WorkspaceLost. */
 export class WorkspaceLostError extends Error {
   override readonly name = "WorkspaceLostError";
 }
@@ -20,19 +20,19 @@ export interface WorkspaceOwner {
 
 /**
  * - `Created`: the directory is new and empty.
- * - `Reused`: it was there with the content of this workspace.
- * - `Emptied`: it held leftovers of another workspace of the same name (on a claim that outlived it), which are gone now.
+ * - `Reused`: the directory already had this workspace's content.
+ * - `Emptied`: leftovers of an earlier workspace with the same name (on a claim that outlived it) were removed.
  */
 export type PreparedWorkspace = "Created" | "Reused" | "Emptied";
 
 const maxUidBytes = 256;
 
 /**
- * Makes sure that the workspace directory exists and holds this workspace's content and nobody else's.
+ * Ensures that the workspace directory exists and contains only this workspace's content.
  *
- * The marker is written last, so a crash half-way is repaired by the next call.
+ * The marker is written last, so the next call repairs the effects of a crash.
  *
- * @throws WorkspaceLostError when the workspace was used and its directory is gone or belongs to another one.
+ * @throws WorkspaceLostError if the workspace was used, and its directory is missing or belongs to another workspace
  */
 export async function prepareWorkspace(
   files: Files,
@@ -69,7 +69,7 @@ export async function prepareWorkspace(
   return found === undefined ? "Created" : "Emptied";
 }
 
-/** Removes exactly the directory of this workspace and what is ours beside it. Done already is not an error. */
+/** Removes this workspace's directory and the agent's files next to it. It is not an error if they are already removed. */
 export async function removeWorkspace(files: Files, layout: WorkspaceLayout): Promise<void> {
   await files.remove(layout.directory);
   // The marker goes last: until then it is known whose the directory is.

@@ -4,12 +4,11 @@ import { tokenDirectory } from "#api/pod-layout.ts";
 import type { HttpTransportOptions } from "#kube/http-transport.ts";
 
 /**
- * How a component of the platform reaches its API server: inside a Pod by what Kubernetes gives to every Pod, under a
- * local cluster by `KRUNTIMES_API_SERVER` and `KRUNTIMES_TOKEN_FILE`. Token and authority are read again each time they
- * are asked for, because both rotate.
+ * Returns a component's access to its API server: the service account in a Pod, or `KRUNTIMES_API_SERVER` and
+ * `KRUNTIMES_TOKEN_FILE` in a local cluster. The token and the CA are read again on each use, because both rotate.
  *
- * @param directory with `token` and `ca.crt`, which the kubelet replaces in place
- * @throws Error when the environment says neither
+ * @param directory contains `token` and `ca.crt`, which the kubelet replaces in place
+ * @throws Error if the environment specifies neither
  */
 export function apiAccess(
   env: Readonly<Record<string, string | undefined>>,

@@ -13,7 +13,7 @@ export interface CertificateUse {
   readonly without: string;
 }
 
-/** What to say about a certificate at that time; undefined while it is good for long enough. */
+/** Returns a warning if the certificate has expired or expires soon, and undefined otherwise. */
 export function expiryWarning({ of, without }: CertificateUse, expiry: number, now: number): string | undefined {
   if (expiry - now >= warnBeforeMs) return undefined;
   const state = expiry <= now ? "expired" : "expires";
@@ -23,7 +23,7 @@ export function expiryWarning({ of, without }: CertificateUse, expiry: number, n
   );
 }
 
-/** Tells as long as there is something to tell, until the signal is aborted. */
+/** Repeatedly logs the expiry warning, if there is one, until the signal is aborted. */
 export async function warnOfExpiry(
   use: CertificateUse,
   expiry: () => number,

@@ -15,7 +15,7 @@ export interface CertificateFiles {
 /** How often the files are looked at, in milliseconds: the kubelet itself takes up to a minute to replace them. */
 const lookAgainMs = 10_000;
 
-/** @throws Error when a file cannot be read or is no certificate, or the key is that of another one */
+/** @throws Error if a file cannot be read or is not a certificate, or if the key does not match the certificate */
 export async function readKeyPair(files: CertificateFiles): Promise<KeyPair> {
   const [cert, key, clientCa] = await Promise.all([
     readFile(files.cert, "utf8"),

@@ -51,8 +51,8 @@ const retryPeriodMs = 2_000;
 type State = "standby" | "starting" | "working" | "over";
 
 /**
- * The life of a component of which one replica works and the others stand by. Returns true when it ended because it was
- * asked to; false when it lost its Lease: then the process should end, and begin again with nothing in its memory.
+ * Runs a component with one leader and standby replicas. Returns true after a requested shutdown. Returns false if the Lease
+ * was lost; the process should then exit, so that it restarts with a clean state.
  */
 export async function runComponent(options: ComponentOptions): Promise<boolean> {
   const { name, flags, clock, random, logger, shutdown } = options;

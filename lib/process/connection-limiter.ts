@@ -3,7 +3,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 
 const tooMany = (message: string) => new StatusError(failure(429, "TooManyRequests", message), 1000);
 
-/** At most so many at a time, and so many of one user; who comes later is told to come again (429). */
+/** Limits concurrent connections, in total and per user. Additional connections are rejected with 429. */
 export class ConnectionLimiter {
   readonly #what: string;
   readonly #limit: number;

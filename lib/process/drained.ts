@@ -1,6 +1,6 @@
 import type { Writable } from "node:stream";
 
-/** After a write that answered false: resolves when the stream has room again or is closed, and leaves no listener behind. */
+/** Call this after a write returned false. It resolves when the stream drains or closes, and removes its listeners. */
 export function drained(stream: Writable): Promise<void> {
   if (stream.destroyed) return Promise.resolve();
   return new Promise((resolve) => {

@@ -25,8 +25,8 @@ export interface ComponentFlags {
 const logLevels = ["debug", "info", "warn", "error"] as const;
 
 /**
- * Parses a command line of `--name=value` flags only.
- * @throws UsageError that names the component, the flag at fault, and the flags that there are
+ * Parses a command line that has only `--name=value` flags.
+ * @throws UsageError that names the component, the invalid flag and the valid flags
  */
 export function parseStrings<const N extends string>(
   component: string,
@@ -44,7 +44,7 @@ export function parseStrings<const N extends string>(
 
 export const componentFlagNames = ["port", "leader-elect", "namespace", "log-level"] as const;
 
-/** The common flags out of parsed ones; the namespace is that of the Pod unless a flag says otherwise. */
+/** Extracts the common flags. The namespace defaults to the Pod's namespace. */
 export function componentFlags(
   component: string,
   values: Partial<Record<(typeof componentFlagNames)[number], string>>,

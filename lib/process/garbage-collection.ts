@@ -11,7 +11,7 @@ const transferBytes = 8 * 1024 * 1024;
 let passed = 0;
 let collect: NodeJS.GCFunction | undefined;
 
-/** Tells that so many bytes have passed. @param everyBytes how many may pass between collections */
+/** Records that bytes were processed. @param everyBytes the number of bytes between garbage collections */
 export function collectAfter(bytes: number, everyBytes = outputBytes): void {
   passed += bytes;
   if (passed < everyBytes) return;

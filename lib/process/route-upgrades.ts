@@ -23,7 +23,7 @@ export function routeUpgrades(server: Server): void {
   });
 }
 
-/** The connection of a request that {@link routeUpgrades} has brought; the request is over with that. */
+/** Takes over the connection of a request from {@link routeUpgrades}, which ends the HTTP request. */
 export function takeOver(response: ServerResponse): Socket {
   const { socket } = response.req;
   response.detachSocket(socket);

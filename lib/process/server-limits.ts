@@ -19,8 +19,8 @@ export const patience = {
 const warningIntervalMs = 60_000;
 
 /**
- * Bounds the connections of a server, and with them its memory. When there are too many, a new one is closed at once, and idle ones
- * make room for the next.
+ * Limits a server's connections, and therefore its memory. At the limit, a new connection is closed immediately, and idle
+ * connections are closed to free capacity.
  */
 export function limitConnections(server: Server | TlsServer, connections: number, logger: Logger): void {
   server.maxConnections = connections;
@@ -40,8 +40,8 @@ export function limitConnections(server: Server | TlsServer, connections: number
 const closeWithinMs = 15_000;
 
 /**
- * To be called for a new server. What it returns begins the end of its connections: each goes when nothing is under way on it, after
- * {@link closeWithinMs} all of them. Answers should say `Connection: close` from then on.
+ * Call this for a new server. The returned function starts a graceful shutdown: each connection closes when it is idle, and all
+ * close after {@link closeWithinMs}. From then on, responses should include `Connection: close`.
  */
 export function connectionsEnd(server: Server | TlsServer): () => void {
   let ending = false;

@@ -6,7 +6,10 @@ import type { Logger } from "#kube/ports.ts";
  */
 export const endWithinMs = 20_000;
 
-/** Aborted by SIGTERM or SIGINT; a second signal, or an end that takes too long, ends the process at once. */
+/**
+ * Returns a signal that SIGTERM or SIGINT aborts. A second signal, or a shutdown that takes too long, exits the process
+ * immediately.
+ */
 export function shutdownSignal(logger: Logger): AbortSignal {
   const shutdown = new AbortController();
   for (const name of ["SIGTERM", "SIGINT"] as const) {

@@ -1,6 +1,6 @@
 import { type Store, StoreUnavailableError } from "./port.ts";
 
-/** Calls that a store has failed or refused, by what they wanted. */
+/** Counts the failed or rejected store calls, by operation. */
 export type StoreErrors = Record<"put" | "open" | "delete" | "log", number>;
 
 /** The same store, which counts them. */

@@ -29,7 +29,7 @@ export async function blameStore<T>(call: () => Promise<T>): Promise<T> {
 export const missingError = (path: string) =>
   new ArtifactMissingError(`nothing is stored at ${path}; the producing Run may have been cleaned up`);
 
-/** @param where the artifact is, and `ours` what this Runtime has instead */
+/** @param where the artifact's location; `ours` is the location that this Runtime uses instead */
 export const otherStoreError = (where: string, ours: string) =>
   new ArtifactInvalidError(
     `the artifact is ${where}, but this Runtime uses ${ours}; configure both Runtimes with the same artifactStore`,

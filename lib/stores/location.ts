@@ -29,7 +29,7 @@ export function isRunUid(text: string): boolean {
   return uidPattern.test(text);
 }
 
-/** The reverse of {@link artifactPath}. Anything that it would not have made is refused. */
+/** The inverse of {@link artifactPath}. It rejects any path which that function would not produce. */
 export function parseArtifactPath(path: string): ArtifactTarget {
   const [runs, runUid = "", artifacts, name = "", ...rest] = path.split("/");
   if (runs !== "runs" || artifacts !== "artifacts" || rest.length > 0 || !isRunUid(runUid)) {

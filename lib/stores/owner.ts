@@ -2,7 +2,7 @@ import { ArtifactInvalidError, type StoreOwner } from "#stores/port.ts";
 
 /** Name of the marker beside the `artifacts` directory of a Run. */
 export const ownerMarkerName = "owner.json";
-/** A marker is small; more is not one of ours. */
+/** Owner markers are small, so a larger file was not written by kruntimes. */
 export const maxOwnerMarkerBytes = 4096;
 
 /** Content of the marker. */
@@ -14,7 +14,7 @@ export function isOwner(marker: string, owner: StoreOwner): boolean {
   return marker === encodeOwner(owner);
 }
 
-/** Refuses bytes of somebody else, whatever the reference says. The message does not tell whose they are. */
+/** The error for artifacts that have another owner, regardless of the reference. The message does not reveal the owner. */
 export function foreignError(runUid: string): ArtifactInvalidError {
   return new ArtifactInvalidError(
     `the artifacts of Run ${runUid} belong to another cluster or namespace, and cannot be read from this namespace`,

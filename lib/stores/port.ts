@@ -44,7 +44,7 @@ export interface LogTarget {
   readonly attempt: number;
 }
 
-/** The part of a reference that says where the bytes are. */
+/** The part of a reference that locates the data. */
 export type ArtifactLocator = Pick<ArtifactRef, "driver" | "location">;
 
 export interface ArtifactTarget {
@@ -100,7 +100,7 @@ export class StoreUnavailableError extends Error {
   override readonly name = "StoreUnavailableError";
 }
 
-/** The store works and says no (no such bucket, access denied): somebody has to mend that, so it is not tried again. */
+/** The store rejected the request (no such bucket, access denied). An administrator must fix that, so it is not retried. */
 export class StoreRefusedError extends StoreUnavailableError {}
 
 /** Whether another try may go well. */

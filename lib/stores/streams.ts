@@ -1,7 +1,7 @@
 import { type Duplex, Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 
-/** Sends bytes through a Node transform. Whoever stops reading early ends the source too. */
+/** Pipes bytes through a Node.js transform. If the consumer stops early, the source is closed too. */
 export async function* through(bytes: AsyncIterable<Uint8Array>, transform: Duplex): AsyncGenerator<Uint8Array> {
   // An error of either side destroys the transform, whose iteration below then reports it.
   pipeline(Readable.from(bytes, { objectMode: false }), transform).catch(() => {});

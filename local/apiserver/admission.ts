@@ -2,7 +2,7 @@ import { forbiddenRequest, invalidObject, unavailable } from "./errors.ts";
 import { type FieldError, forbidden, invalid } from "./field-errors.ts";
 import type { Kind, ReadonlyDraft, StoredObject, UserInfo } from "./types.ts";
 
-/** What a rule gets to see: the parts of an AdmissionReview request that ours use. */
+/** The input of a rule: the parts of an AdmissionReview request that the built-in rules use. */
 export interface AdmissionRequest {
   readonly operation: "CREATE" | "UPDATE" | "DELETE";
   /** `plural.group`, e.g. `runs.kruntimes.io`; `pods` for the core group. */
@@ -20,7 +20,7 @@ export interface AdmissionRequest {
   warn(text: string): void;
 }
 
-/** Why a request is refused. */
+/** Why a request is rejected. */
 export interface Violation {
   /** Says what is wrong and what to write instead. */
   readonly message: string;

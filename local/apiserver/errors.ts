@@ -88,7 +88,7 @@ export function invalidOptions(kind: string, errors: readonly FieldError[]): Sta
   return invalidObject({ group: "meta.k8s.io", kind }, "", errors);
 }
 
-/** A PUT that does not say which version it replaces; the real server names the resource where others name the kind. */
+/** The error for a PUT without a resourceVersion. Here the real API server names the resource instead of the kind. */
 export function missingVersion(kind: Named, name: string): StatusError {
   return invalidObject({ group: kind.group, kind: kind.plural }, name, [
     invalid("metadata.resourceVersion", 0, "must be specified for an update"),
@@ -125,7 +125,7 @@ export function forbiddenRequest(
   );
 }
 
-/** Whether the request is allowed cannot be told at the moment. */
+/** The error for a request whose admission cannot be decided at the moment. */
 export function unavailable(kind: Named, name: string, why: string): StatusError {
   return new StatusError(
     failure(

@@ -66,7 +66,7 @@ export interface FaultHooks {
 /** Sends an event of a watch on its way to the reader. */
 export type WatchFault = (event: ServerEvent, queue: EventQueue) => void;
 
-/** Runs a request under a fault. */
+/** Runs a request with an injected fault. */
 export async function withFault<T>(
   fault: Fault | undefined,
   clock: Clock,

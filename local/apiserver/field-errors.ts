@@ -68,7 +68,7 @@ export function notSupported(field: string, value: unknown, supported: readonly 
   };
 }
 
-/** @param max in bytes, says the message; schemas count characters. */
+/** @param max the limit, which the message calls bytes although schemas count characters */
 export function tooLong(field: string, max: number): FieldError {
   return { type: "TooLong", field, body: `Too long: may not be more than ${max} ${max === 1 ? "byte" : "bytes"}` };
 }

@@ -7,13 +7,13 @@ import { type DeleteOptions, deleteObject, foregroundFinalizer, orphanFinalizer 
 import { commit } from "./verbs/update.ts";
 
 /**
- * Deletes what lost its owners, as the garbage collector of kube-controller-manager does:
+ * Deletes objects that have lost their owners, like the garbage collector of kube-controller-manager:
  *
- * - an object all of whose owners are absent (or replaced by a namesake with another uid) is deleted;
- * - an owner deleted with `Foreground` stays until its dependents with blockOwnerDeletion are gone;
- * - an owner deleted with `Orphan` stays until its dependents have lost their reference to it.
+ * - An object is deleted if all of its owners are absent, or replaced by an object with a different uid.
+ * - An owner deleted with `Foreground` remains until its dependents with blockOwnerDeletion are deleted.
+ * - An owner deleted with `Orphan` remains until its dependents no longer reference it.
  *
- * Works from changes, through an index of dependents by the uid of their owner; nothing is scanned.
+ * It reacts to changes, and uses an index of dependents by owner uid instead of scanning.
  */
 export function createGarbageCollector(context: Context, background: Background): ChangeListener {
   const dependents = new Map<string, Map<string, StorageKey>>();

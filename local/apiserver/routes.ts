@@ -1,6 +1,6 @@
 import { badRequest } from "./errors.ts";
 
-/** What the URL path says, before anybody knows whether such a resource is served. */
+/** A parsed URL path. The resource that it names may not be served. */
 export interface Route {
   /** `""` for the core group (`/api/v1`). */
   readonly group: string;

@@ -28,7 +28,7 @@ export interface StoredObject {
 /** An object that is prepared but may not be stored yet: without a resourceVersion at creation. */
 export type ReadonlyDraft = Omit<StoredObject, "metadata"> & { readonly metadata: Readonly<DraftMeta> };
 
-/** What unknown fields do: refuse the request, be reported, or vanish (the `fieldValidation` parameter). */
+/** Whether unknown fields are rejected, reported or dropped (the `fieldValidation` parameter). */
 export type FieldValidation = "Strict" | "Warn" | "Ignore";
 
 /** Where a scale subresource finds its numbers, as paths of member names. */

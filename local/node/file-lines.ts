@@ -14,8 +14,8 @@ interface OpenFile {
 const newline = Buffer.from("\n");
 
 /**
- * Logs in files that are kept open for appending; {@link close} releases them. A file that is full is set aside and the oldest is
- * removed, so a log takes so much room and no more.
+ * Log files that stay open for appending until {@link close} is called. A full file is rotated and the oldest file is removed,
+ * which bounds the disk space of a log.
  */
 export class FileLines implements LineFiles {
   readonly #open = new Map<string, OpenFile>();

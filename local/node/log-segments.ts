@@ -1,7 +1,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
 
-/** How much of a container's output is kept: what a kubelet keeps unless it is told otherwise. */
+/** How much of a container's output is retained. The defaults match the kubelet. */
 export interface LogLimits {
   /** Bytes after which another file is begun. */
   readonly fileBytes: number;
@@ -9,7 +9,7 @@ export interface LogLimits {
   readonly files: number;
 }
 
-/** Those of a kubelet: containerLogMaxSize and containerLogMaxFiles. */
+/** The kubelet's defaults for containerLogMaxSize and containerLogMaxFiles. */
 export const defaultLogLimits: LogLimits = { fileBytes: 10 * 1024 * 1024, files: 5 };
 
 /** One file of a log. */
@@ -19,7 +19,7 @@ export interface LogSegment {
   readonly start: number;
 }
 
-/** Where the file goes that is full: its name says where in the log it begins. */
+/** The path of a rotated file. Its name contains the log offset at which the file starts. */
 export const rotatedPath = (path: string, start: number): string => `${path}.${String(start).padStart(15, "0")}`;
 
 /** The files of a log in order; the last is the one that grows, if it was begun. */

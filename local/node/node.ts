@@ -55,8 +55,8 @@ function restartsOf({ status }: Pod): ReadonlyMap<string, number> {
 }
 
 /**
- * Stands for kubelet and default scheduler: takes every Pod, runs it as processes under the state directory, writes its
- * status, and lets it go when it is deleted.
+ * Replaces the kubelet and the default scheduler. It binds every Pod, runs it as processes in the state directory, writes its
+ * status, and removes it when it is deleted.
  */
 export function createNode(deps: NodeDeps): LocalNode {
   const { client, clock, random, logger } = deps;

@@ -3,7 +3,7 @@ import type { Container, EnvVar, Pod, Volume } from "#kube/builtin.ts";
 import type { NodeLayout } from "./layout.ts";
 import type { MountedReference } from "./pod-references.ts";
 
-/** One process that stands for a container. */
+/** A process that represents a container. */
 export interface ContainerPlan {
   readonly name: string;
   /** Arguments of `kruntimes`: component and flags, with paths of the Pod mapped to directories of this machine. */
@@ -33,11 +33,11 @@ const components = new Set(["agent", "executor"]);
 const maxSocketPath = 107;
 
 /**
- * What to start for a Pod: the agent (a sidecar) and the executor (the container `runtime`), started from this
- * installation in place of their images, with every mounted path replaced by the directory that stands for it. Other
- * init containers only prepare images and are left out.
+ * Plans the processes of a Pod: the agent (a sidecar) and the executor (the container `runtime`). They start from this
+ * installation instead of their images, and each mount path is replaced by a local directory. Other init containers only
+ * prepare images, so they are skipped.
  *
- * @param claims names of the PersistentVolumeClaims of the Pod's namespace
+ * @param claims the names of the PersistentVolumeClaims in the Pod's namespace
  */
 export function planPod(pod: Pod, layout: NodeLayout, claims: ReadonlySet<string>): PodPlan | PlanFailure {
   const volumes = new Map<string, string>();

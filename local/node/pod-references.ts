@@ -1,7 +1,7 @@
 import type { ReferenceKind } from "#api/pod-layout.ts";
 import type { ConfigMap, Secret } from "#kube/builtin.ts";
 
-/** A Secret or ConfigMap that a Pod mounts, and the directory that stands for the volume. */
+/** A Secret or ConfigMap that a Pod mounts, and the local directory that represents the volume. */
 export interface MountedReference {
   readonly kind: ReferenceKind;
   readonly name: string;

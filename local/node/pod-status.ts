@@ -8,7 +8,7 @@ export interface RunnerView {
   containerStatuses(): NonNullable<PodStatus["containerStatuses"]>;
 }
 
-/** The status of a Pod whose processes run, or undefined when it says so already. */
+/** Returns the status of a Pod whose processes are running, or undefined if the stored status is already current. */
 export function runningStatus(pod: Pod, runner: RunnerView, now: number): PodStatus | undefined {
   const status: PodStatus = {
     ...pod.status,
@@ -22,7 +22,7 @@ export function runningStatus(pod: Pod, runner: RunnerView, now: number): PodSta
   return same(status, pod.status) ? undefined : status;
 }
 
-/** The status of a Pod that cannot be started now; the waiting reason of its containers says why. */
+/** Returns the status of a Pod that cannot start yet. The waiting reason of its containers explains why. */
 export function waitingStatus(pod: Pod, failure: PlanFailure, now: number): PodStatus | undefined {
   const status: PodStatus = {
     ...pod.status,

@@ -15,7 +15,7 @@ export function controllerUid(pod: Pod): string | undefined {
   return pod.metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid;
 }
 
-/** Whether the set could adopt the Pod: it matches, lives, and nobody else controls it. */
+/** Whether the ReplicaSet could adopt the Pod: the Pod matches, is active, and has no other controller. */
 export function couldAdopt(set: ReplicaSet, pod: Pod): boolean {
   return (
     controllerUid(pod) === undefined &&

@@ -56,7 +56,7 @@ function count(name: "fullyLabeledReplicas" | "readyReplicas" | "availableReplic
   return value === 0 ? {} : { [name]: value };
 }
 
-/** The status with the condition that tells of a failure to create or delete Pods, or without it. */
+/** Sets or removes the condition that reports a failure to create or delete Pods. */
 export function withFailure(
   status: Plan["status"],
   failure: { readonly reason: "FailedCreate" | "FailedDelete"; readonly message: string } | undefined,

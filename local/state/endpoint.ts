@@ -44,9 +44,9 @@ const isPort = (value: unknown): value is number =>
   typeof value === "number" && Number.isSafeInteger(value) && value > 0 && value < 65_536;
 
 /**
- * The cluster that runs on a state directory; undefined when none does.
+ * Returns the cluster that is running in a state directory, or undefined if there is none.
  *
- * @throws Error of Node.js with its `code` where that cannot be known, e.g. EACCES in the directory of somebody else
+ * @throws a Node.js error with its `code` if the directory cannot be read, for example EACCES for another user's directory
  */
 export function runningCluster(directory: string): RunningCluster | undefined {
   // A lock that may not be seen would count as none.

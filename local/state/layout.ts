@@ -1,4 +1,4 @@
-/** Files of a local cluster below its state directory, beside those of the node (`../node/layout.ts`). */
+/** The files of a local cluster in its state directory. The node's files are in `../node/layout.ts`. */
 export interface StateLayout {
   /** Token of the API server. */
   readonly token: string;

@@ -70,7 +70,7 @@ export interface AgentDeps {
   readonly collections?: Collections;
 }
 
-/** Slow work is bounded for the whole Pod, so that many Runs at once do not exhaust it; none of it delays a claim. */
+/** Limits slow work across the Pod, so that many concurrent Runs do not overload it. These limits never delay a claim. */
 export interface Pools {
   readonly clone: Semaphore;
   readonly transfer: Semaphore;

@@ -21,9 +21,9 @@ export interface Drain {
 }
 
 /**
- * The end of a Pod in order. That the Pod is really being deleted is read live: anything in the Pod can call the hook,
- * and a drain cannot be taken back. In a namespace that is going away nothing is waited for: nobody needs the results,
- * and the deletion of the namespace would hang for the drain timeout.
+ * Drains a Pod gracefully. A live read confirms that the Pod is being deleted, because any program in the Pod can call the hook
+ * and a drain cannot be undone. In a terminating namespace, the drain does not wait: the results are not needed, and waiting
+ * would block the namespace's deletion for the drain timeout.
  */
 export function createDrain(
   deps: Pick<AgentDeps, "client" | "clock" | "logger" | "self">,

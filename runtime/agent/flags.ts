@@ -65,7 +65,7 @@ const flagNames = [
   "one-run",
 ] as const;
 
-/** The command line of the agent, as the pool writes it into Pod templates, and what the downward API tells of the Pod. */
+/** Parses the agent's flags, which the pool writes into Pod templates, and the Pod's details from the downward API. */
 export function parseFlags(args: readonly string[], env: Environment): AgentFlags {
   const values = parseStrings("agent", flagNames, args);
   const flag = (name: keyof typeof values) => needed(`--${name}`, values[name]);

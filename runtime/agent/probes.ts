@@ -6,8 +6,8 @@ import type { Agent } from "./agent.ts";
 import type { Drain } from "./drain.ts";
 
 /**
- * What the kubelet asks an agent. Programs of the Pod reach the same port; nothing here tells them a secret, and what
- * they can set off is only what is true anyway.
+ * The routes that the kubelet calls. Programs in the Pod can reach the same port, so these routes reveal no secrets, and they
+ * trigger only actions that are due anyway.
  */
 export function agentRoutes(
   agent: Pick<Agent, "ready" | "activeRuns">,

@@ -14,8 +14,8 @@ export interface RetryDeps {
 }
 
 /**
- * Calls `work` until it succeeds, with growing jittered delays.
- * @throws the last error when it is not transient or the time is over; the signal's reason when it is aborted.
+ * Calls `work` until it succeeds, with increasing delays and jitter.
+ * @throws the last error if it is not transient or the deadline has passed; the signal's reason if it is aborted
  */
 export async function patiently<T>(work: () => Promise<T>, deps: RetryDeps): Promise<T> {
   const { clock, random, signal, isTransient, until = Number.POSITIVE_INFINITY, baseMs = 50, maxMs = 5000 } = deps;

@@ -21,7 +21,7 @@ export interface ArtifactLimits {
   readonly tree: TreeLimits;
 }
 
-/** The defaults of the design; the tree limits are ours: room for any honest build output, an end for a bomb. */
+/** The default limits. The tree limits allow any realistic build output, but stop an archive bomb. */
 export const defaultArtifactLimits: ArtifactLimits = {
   artifacts: 32,
   artifactBytes: gibibyte,

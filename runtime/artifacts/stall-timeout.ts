@@ -12,9 +12,9 @@ export interface StallOptions {
 }
 
 /**
- * A store whose calls are given up when the signal is aborted, with its reason, and as a {@link StoreUnavailableError} when nothing
- * moves: a volume that hangs must not hang who waits for it. A transfer that is merely slow goes on. No call of the system can be
- * taken back, so what was begun goes on, too.
+ * Wraps a store so that a hanging volume does not hang its callers. A call fails with the signal's reason when the signal is
+ * aborted, and with a {@link StoreUnavailableError} when it makes no progress. A transfer that is merely slow continues. System
+ * calls cannot be cancelled, so work that has started also continues in the background.
  */
 export function withStallTimeout(store: ArtifactStore, { clock, signal, stallMs, hold }: StallOptions): ArtifactStore {
   /**

@@ -41,11 +41,12 @@ interface Level {
 }
 
 /**
- * Everything below a directory, each directory before its content and names in the order of their bytes. Of a tree that is
- * walked nothing is held but the names of the directories that lead to the current entry, which all count from the start.
+ * Yields everything in a directory, each directory before its contents, with names in byte order. Only the listings of the
+ * current entry's ancestors are held in memory, and their entries count against the budget as soon as they are listed.
  *
- * @param budget shared by trees that have a limit together; default: the tree has that of `limits` for itself
- * @throws ArtifactInvalidError for anything but plain files and directories, for names that cannot be restored, and past a limit.
+ * @param budget shared by trees that have a combined limit; by default, this tree alone has the limit in `limits`
+ * @throws ArtifactInvalidError for anything but regular files and directories, for names that cannot be restored, and when a
+ * limit is exceeded
  */
 export async function* walkTree(
   files: Files,
@@ -91,7 +92,7 @@ export async function* walkTree(
   }
 }
 
-/** The type of an entry that may be stored. Links are refused because they can point to what is not the Run's own. */
+/** Returns the type of an entry that may be stored. Links are rejected, because they can point to files outside the Run. */
 export function plainKind(entry: Entry, what: string): "File" | "Directory" {
   if (!entry.validName) throw new ArtifactInvalidError(`${what}: the name is not valid UTF-8; rename it`);
   switch (entry.kind) {

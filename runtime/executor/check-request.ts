@@ -2,10 +2,10 @@
 import { type ExecuteRequest, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 
 /**
- * Refuses what can never be started, whatever the machine looks like. (A missing directory or program is not refused here: it
- * is the outcome of that execution.)
+ * Rejects requests that could not start on any machine. A missing directory or program is not rejected here, because that is
+ * the outcome of the execution.
  *
- * @throws {InvalidExecuteRequestError} naming the first bad field and what to do.
+ * @throws {InvalidExecuteRequestError} naming the first invalid field and how to fix it.
  */
 export function checkRequest(request: ExecuteRequest): void {
   if (request.runUid === "" || request.runUid.length > 256) refuse("run_uid", "must be 1 to 256 characters");

@@ -5,15 +5,15 @@ import { containerEnvironment } from "#runtime/injector/kept-variables.ts";
 
 const interpreters = ["bash", "python", "node"] as const;
 
-/** Runs until the process is told to end. */
+/** Runs until the process receives a termination signal. */
 export async function main(args: readonly string[]): Promise<void> {
   await runExecutor({ ...parseFlags(args), containerEnv: containerEnvironment(process.env) });
 }
 
 /**
- * `--socket=PATH` and either `--interpreter=bash|python|node` or `--command=WORD` for each word of the command prefix.
+ * Parses `--socket=PATH` and either `--interpreter=bash|python|node`, or `--command=WORD` for each word of the command prefix.
  *
- * @throws with the flag at fault and what it takes.
+ * @throws an error that names the invalid flag and its allowed values.
  */
 export function parseFlags(args: readonly string[]): ExecutorOptions {
   const { values } = parseArgs({

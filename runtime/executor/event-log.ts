@@ -3,8 +3,8 @@ import type { ExecutionEvent, ExecutionExit, OutputStream } from "#runtime/execu
 import { eventCost, outputChunkBytes, togetherMs } from "#runtime/proto/limits.ts";
 
 /**
- * Events in order of arrival, numbered from 1. Nothing is dropped before it is acknowledged; instead the log says when it
- * is {@link full}, and whoever feeds it pauses the program.
+ * Events in order of arrival, numbered from 1. No event is dropped before it is acknowledged. Instead, the log reports when it
+ * is {@link full}, and the producer pauses the program.
  */
 export class EventLog {
   #events: ExecutionEvent[] = [];

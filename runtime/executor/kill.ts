@@ -17,7 +17,7 @@ export interface KillTarget {
   readonly owns: (marks: Marks) => boolean;
 }
 
-/** When SIGKILL is due, on the monotonic clock. Whoever is in more of a hurry may lower it while the killing goes on. */
+/** When SIGKILL is due, on the monotonic clock. A caller may move the deadline earlier while the kill is in progress. */
 export interface Grace {
   due: number;
 }
@@ -31,11 +31,11 @@ const firstPollMs = 2;
 const longestPollMs = 100;
 
 /**
- * SIGTERM once to everything there is, SIGKILL to all that is left when the grace is over, until two scans in a row find
- * nothing: a process in the middle of an exec shows no environment for a moment. Only what existed at the start gets SIGTERM,
- * so that the clean-up commands of a program that handles it may run.
+ * Sends SIGTERM once to all existing processes, and SIGKILL to those that remain after the grace period. It stops when two
+ * consecutive scans find nothing, because a process in the middle of an exec briefly shows no environment. Only processes that
+ * existed at the start get SIGTERM, so that a program's cleanup commands can run.
  *
- * @returns how many processes were found.
+ * @returns the number of processes found.
  */
 export async function killAll(target: KillTarget, grace: Grace, { clock, processes }: KillWorld): Promise<number> {
   const exited = target.leader?.exited;
@@ -85,8 +85,8 @@ function signalAll(
 }
 
 /**
- * Marked processes, those of the leader's group and session (`timeout` makes a group of its own, but stays in the session), and
- * all their descendants (some overwrite or drop their environment).
+ * Selects the marked processes, the processes in the leader's group and session (`timeout` creates a new group, but stays in
+ * the session), and all their descendants (some overwrite or drop their environment).
  */
 export function membersOf(target: KillTarget, all: readonly ProcessEntry[]): readonly ProcessEntry[] {
   const owned = new Set<ProcessEntry>();

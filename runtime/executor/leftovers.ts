@@ -6,8 +6,8 @@ import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { ProcessTags } from "#runtime/executor/tags.ts";
 
 /**
- * Kills all processes that the executor on this socket started, and resolves with their number when they are gone. In a Pod, the
- * end of the container does this. A local node has no containers, so it calls this function after an executor has ended.
+ * Kills all processes that the executor on this socket started, and resolves with their number once they have exited. In a Pod,
+ * the container's exit does this. A local node has no containers, so it calls this function after an executor has exited.
  */
 export function killExecutorProcesses(socketPath: string, clock: Clock = systemClock): Promise<number> {
   const executor = resolve(socketPath);

@@ -135,10 +135,12 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
 }
 
 /**
- * Runs an executor until the process is told to end by SIGTERM or SIGINT. (Reaping orphans is the duty of PID 1, which is
- * tini.) The process ends with 128 + the signal, as one does that does not handle it: a server has not completed, and of a Pod
- * whose containers all ended with 0 the kubelet forgets that it evicted it. When it is killed hard its processes live on until
- * the container ends, or until `killExecutorProcesses` or the next executor on the same socket finds them.
+ * Runs an executor until the process receives SIGTERM or SIGINT. Reaping orphans is left to PID 1, which is tini. The process
+ * exits with 128 plus the signal number, as if it had not handled the signal: a server never completes, and the kubelet forgets
+ * that it evicted a Pod whose containers all exited with 0.
+ *
+ * After SIGKILL, the executor's processes keep running until the container ends, or until `killExecutorProcesses` or the next
+ * executor on the same socket finds them.
  */
 export async function runExecutor(options: ExecutorOptions): Promise<void> {
   const starter = process.ppid;

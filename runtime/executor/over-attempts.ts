@@ -2,9 +2,9 @@
 import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 
 /**
- * Attempts of a Run only rise, so one number for each Run is enough: every attempt up to it is over. That closes the gaps
- * which a table of live executions leaves: a start that arrives after the attempt was forgotten, or behind its own cancel.
- * Operations of a session have names in no order, so the latest ones are remembered each.
+ * Remembers which attempts have ended. A Run's attempt numbers only increase, so one number per Run is enough. This covers the
+ * cases that a table of live executions misses: a start that arrives after the attempt was forgotten, or after its own
+ * cancellation. Session operations have unordered names, so the most recent ones are remembered individually.
  */
 export class OverAttempts {
   readonly #highest = new Map<string, number>();

@@ -40,11 +40,11 @@ const batch = 64;
 const refillBelow = 16;
 
 /**
- * Where the C library is not to be had: makes named pipes ahead of need, as one call of `mkfifo` takes as long as the start of a program and Node cannot make them
- * itself. Each is used once and has no name from the moment it is open.
+ * A fallback for when the C library is unavailable. It creates named pipes in advance, because Node.js cannot create them and
+ * each `mkfifo` call takes as long as starting a program. Each pipe is used once, and is unlinked as soon as it is open.
  *
- * @param directory is removed and made anew; only we may use it.
- * @param path where `mkfifo` is searched.
+ * @param directory a private directory, which is removed and recreated.
+ * @param path the search path for `mkfifo`.
  */
 export class NamedPipes implements PipeSource {
   readonly #directory: string;

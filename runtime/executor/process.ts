@@ -28,11 +28,11 @@ export interface RunningProcess {
 }
 
 /**
- * Starts a process that leads a session and group of its own.
+ * Starts a process as the leader of a new session and process group.
  *
- * @param pipes for stdout and stderr; they belong to this function from the call on. Without them sockets are used.
- * @param libc without it the start costs a copy of this process.
- * @throws the error of the system, with its `code`, when the program cannot be started.
+ * @param pipes for stdout and stderr; this function takes ownership of them. Without pipes, sockets are used.
+ * @param libc without it, starting a process requires forking this process.
+ * @throws the system error, with its `code`, if the program cannot be started.
  */
 export async function startProcess(
   command: Command,

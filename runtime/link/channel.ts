@@ -14,7 +14,10 @@ export type CallError = Error & Failure;
 
 export const callError = (failure: Failure): CallError => Object.assign(new Error(failure.details), failure);
 
-/** The caller's end. It connects by itself, also again; calls without a connection fail at once. All errors are {@link CallError}s. */
+/**
+ * The client side of a connection. It connects and reconnects automatically, and calls fail immediately while it is
+ * disconnected. All errors are {@link CallError}s.
+ */
 export interface Channel {
   call<Request extends Name, Response extends Name>(
     method: TypedMethod<Request, Response>,

@@ -23,7 +23,7 @@ const overheadBytes = 64;
 
 const cancelled: Failure = { code: status.CANCELLED, details: "cancelled" };
 
-/** @param otherwise takes the calls while nobody listens at that socket: the server is a Custom one, or away. */
+/** @param otherwise handles the calls while nothing listens on the socket, because the server is Custom or is down. */
 export function directChannel(socketPath: string, otherwise: Channel, clock: Clock): Channel {
   let connecting: Promise<Connection | undefined> | undefined;
   let isClosed = false;

@@ -14,7 +14,7 @@ export function encodeFrame(head: object, body: Uint8Array = empty): Buffer {
   return frame;
 }
 
-/** All of a message that comes before its body, and so many bytes of room. */
+/** Encodes the part of a message that precedes its body, followed by `capacityBytes` of free space. */
 export function frameBefore(head: object, bodyBytes: number, capacityBytes = 0): Buffer {
   const text = JSON.stringify(head);
   const headBytes = Buffer.byteLength(text);

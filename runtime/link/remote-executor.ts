@@ -34,7 +34,7 @@ const inputDeadlineMs = 30_000;
 /** On top of the grace: the kernel may take long to tear down a large process. */
 const killDeadlineMs = 20_000;
 
-/** Finds its own way back when the executor restarts; each call in between fails at once as unavailable. */
+/** Reconnects automatically when the executor restarts. Until then, each call fails immediately as unavailable. */
 export class RemoteExecutor implements ExecutorClient {
   readonly #channel: Channel;
 

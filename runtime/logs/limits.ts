@@ -19,7 +19,7 @@ export const defaultLogLimits: LogLimits = {
   burstBytes: 16 * mebibyte,
 };
 
-/** Whether to record a message; and what the log must say before it, so that nothing is lost silently. */
+/** Whether to record a message, and any notice that must precede it so that no output is dropped silently. */
 export interface Admission {
   readonly record: boolean;
   readonly notice?: string;

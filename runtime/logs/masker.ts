@@ -1,6 +1,6 @@
 import { minPatternBytes, PatternIndex } from "./pattern-index.ts";
 
-/** What stands in the log in place of a secret. */
+/** The string that replaces a secret in the log. */
 export const mask = "***";
 
 /** Shorter values are not masked: they are part of ordinary words, and the log would be unreadable. */

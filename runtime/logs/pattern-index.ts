@@ -1,4 +1,4 @@
-/** Bytes by which patterns are told apart; none is shorter. */
+/** The number of bytes by which patterns are indexed, which is also their minimum length. */
 export const minPatternBytes = 3;
 
 /** The first {@link minPatternBytes} bytes from there as one number. */

@@ -1,4 +1,7 @@
-/** Where the bytes that are shown of a stream stand in what the program wrote: masks are not as long as their secrets. */
+/**
+ * Maps offsets in the masked stream to offsets in the program's output. They differ because a mask is not as long as its
+ * secret.
+ */
 export class Positions {
   /** From so many shown bytes on, what is shown is as far in the stream; in order. */
   #marks: { readonly shown: number; readonly written: number }[] = [];

@@ -3,10 +3,10 @@ import { encodeRecords, type Printable } from "#api/log-lines.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
 
 /**
- * A sink that writes lines to a stream, usually `process.stdout`: on a pipe it queues what does not fit and says when there is
- * room again. What is queued is lost when the process exits, so the writes are awaited before.
+ * A sink that writes lines to a stream, usually `process.stdout`. On a pipe, it queues what does not fit, and reports when the
+ * pipe has drained. Queued data is lost when the process exits, so await the writes first.
  *
- * @param copy gets everything that is written
+ * @param copy receives everything that is written
  */
 export function createStreamSink(stream: Writable, copy: Copy = () => {}): LogSink {
   return new StreamSink(stream, copy);

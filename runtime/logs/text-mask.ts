@@ -1,7 +1,7 @@
 import type { Logger } from "#kube/ports.ts";
 import { Masker, minSecretBytes, secretPatterns } from "./masker.ts";
 
-/** Replaces what is nobody's business in a text. */
+/** Masks the secret values in a string. */
 export type TextMask = (text: string) => string;
 
 /** The ways in which error messages quote a value: as it is, as JSON, as Python and Node.js print strings, and in a URL. */

@@ -34,9 +34,9 @@ type Shorten = (text: string) => string;
 type Refusal = ParsedOutputs & { readonly ok: false };
 
 /**
- * Parses the content of the file `KRUNTIME_OUTPUTS`, of which at most {@link outputReadBytes} bytes are given.
+ * Parses the contents of the file `KRUNTIME_OUTPUTS`. The caller passes at most {@link outputReadBytes} bytes.
  *
- * @param mask for what messages quote; what is cut off later could not be recognised any more
+ * @param mask applied to quoted text before it is truncated, because a truncated secret could not be recognized
  */
 export function parseOutputs(
   file: Uint8Array,

@@ -8,8 +8,8 @@ const boundary = /^-----(BEGIN|END) [^-]*-----$/;
 const key = /^["']?[\w.-]+["']?\s*[:=]\s*/;
 
 /**
- * Tells whether a text that everybody can read holds the value of a Secret, or one of its lines. A line of settings counts
- * when it has a value that is long enough: `kind: Config` of a kubeconfig is no secret.
+ * Returns a check for whether a publicly readable string contains a Secret's value, or one of its lines. A line of
+ * configuration counts only if its value is long enough: `kind: Config` in a kubeconfig is not a secret.
  */
 export function revealing(secrets: readonly string[]): (text: string) => boolean {
   const parts = new Set<string>();

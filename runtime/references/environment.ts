@@ -4,7 +4,7 @@ import type { ReferenceKind } from "#api/pod-layout.ts";
 import type { Lookup } from "./lookup.ts";
 import { MissingReferenceError } from "./port.ts";
 
-/** The variables of a program, and which texts in its output are nobody's business. */
+/** The environment variables of a program, and the secret values to mask in its output. */
 export interface ProgramEnvironment {
   readonly env: Readonly<Record<string, string>>;
   /** Values of Secrets among them. */

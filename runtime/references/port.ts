@@ -12,12 +12,12 @@ export interface References {
   read(kind: ReferenceKind, name: string): Promise<ReferenceData | undefined>;
 }
 
-/** Those of a Runtime that lists none. */
+/** The references of a Runtime that lists no Secrets or ConfigMaps. */
 export const noReferences: References = { read: async () => undefined };
 
 /**
- * A Secret or ConfigMap, or a key or value in it, that the Run needs and does not have. The message names it and says what to
- * do; it never holds a value. The Run fails with reason SecretNotAvailable.
+ * A Secret, ConfigMap, key or value that the Run needs is unavailable. The message names it and gives advice, and never
+ * contains a value. The Run fails with the reason SecretNotAvailable.
  */
 export class MissingReferenceError extends Error {
   override readonly name = "MissingReferenceError";

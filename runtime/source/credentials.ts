@@ -7,11 +7,11 @@ import { parseGitUrl } from "#runtime/source/git-url.ts";
 const anyUser = "git";
 
 /**
- * Picks what the repository needs out of a Secret: the keys of `kubernetes.io/basic-auth` or a `token` for https (and
- * `ca.crt`), those of `kubernetes.io/ssh-auth` and `known_hosts` for ssh.
+ * Selects a repository's credentials from a Secret. HTTPS uses the keys of `kubernetes.io/basic-auth` or a `token`, and
+ * `ca.crt`. SSH uses the keys of `kubernetes.io/ssh-auth`, and `known_hosts`.
  *
- * @throws MissingReferenceError when a key is missing, or cannot be what it should
- * @throws SourceFailedError when the address is none
+ * @throws MissingReferenceError if a key is missing or invalid
+ * @throws SourceFailedError if the URL is invalid
  */
 export function gitCredentials(repoURL: string, secret: string, data: ReferenceData): GitCredentials {
   const needs = (key: string): Uint8Array => {

@@ -28,7 +28,7 @@ export interface GitEnvironment {
 /** Files in the private directory. */
 const files = { username: "username", password: "password", ca: "ca.crt", key: "key", knownHosts: "known_hosts" };
 
-/** What must stand in the private directory, by name. Nothing of it is in an argument or a variable. */
+/** The files to write to the private directory, by name. Their contents never appear in an argument or a variable. */
 export function secretFiles(credentials: GitCredentials | undefined): Readonly<Record<string, string | Uint8Array>> {
   if (credentials === undefined) return {};
   if (credentials.transport === "ssh") {
@@ -41,7 +41,7 @@ export function secretFiles(credentials: GitCredentials | undefined): Readonly<R
   };
 }
 
-/** Environment of every git process. Without askpass programs and terminal, a missing credential is an error at once. */
+/** The environment of every git process. There is no askpass program and no terminal, so a missing credential fails immediately. */
 export function gitEnvironment(
   agent: Readonly<Record<string, string | undefined>>,
   { home, url, credentials }: GitEnvironment,

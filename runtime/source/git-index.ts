@@ -16,9 +16,9 @@ const checksumBytes = 20;
 const second = 1_000_000_000n;
 
 /**
- * The index of a checkout whose files were copied elsewhere. Commands that compare numbers only (`git diff-index`) would take
- * every copy for a change, so the numbers of the copies are put in. Layout: gitformat-index(5), version 2, which git writes
- * when nobody asks for another; an index of another one is left as it is.
+ * The index of a checkout whose files were copied elsewhere. Commands that compare only stat data (`git diff-index`) would
+ * report every copy as changed, so the stat data of the copies is written to the index. The format is gitformat-index(5)
+ * version 2, which git writes by default. An index with another version is left unchanged.
  */
 export class GitIndex {
   readonly #bytes: Buffer;

@@ -23,7 +23,7 @@ export interface GitResult {
   readonly commit: string;
 }
 
-/** The source cannot be prepared; the message says why and what to do. The Run fails with reason SourceFailed. */
+/** The source cannot be prepared. The message explains why and what to do. The Run fails with the reason SourceFailed. */
 export class SourceFailedError extends Error {
   override readonly name = "SourceFailedError";
 }

@@ -8,10 +8,10 @@ import { type GitFetcher, type GitResult, SourceFailedError } from "#runtime/sou
 export const maxInlineBytes = 256 * 1024;
 
 /**
- * Writes inline source to a file of its own and returns its absolute path. It is executable, so that a first line `#!...` is
- * honoured.
+ * Writes inline source to a dedicated file, and returns its absolute path. The file is executable, so that a `#!` line takes
+ * effect.
  *
- * @throws SourceFailedError when the text cannot be written as it is.
+ * @throws SourceFailedError if the source cannot be written unchanged.
  */
 export async function writeInlineSource(
   files: Files,

@@ -20,7 +20,7 @@ export interface ContractSubject extends Subject {
   close(): Promise<void>;
 }
 
-/** @param start gets a directory of its own for sockets and programs. */
+/** @param start receives a dedicated directory for sockets and programs. */
 export function describeExecutorContract(name: string, start: (directory: string) => Promise<ContractSubject>): void {
   describe(`${name} keeps the contract:`, () => {
     let directory = "";

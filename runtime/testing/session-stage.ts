@@ -15,7 +15,7 @@ import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { SimulatedExecutor } from "./simulated-executor.ts";
 import type { SimulatedProgram } from "./simulated-program.ts";
 
-/** A command that does what the program says. */
+/** Creates a command that runs a simulated program. */
 export const commandOf = (program: SimulatedProgram, more: SessionOperation["command"] = {}): SessionOperation => ({
   command: { shell: JSON.stringify(program), ...more },
 });

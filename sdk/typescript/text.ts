@@ -28,9 +28,9 @@ export function printable(text: string): string {
 }
 
 /**
- * The same for whole output of several lines, of which some words are ours and some of others: line ends and tabs stay.
+ * Does the same for multi-line output that mixes kruntimes text with untrusted text. Line endings and tabs are kept.
  *
- * @param color whether the colors of {@link paint} stay, too
+ * @param color whether to also keep the colors of {@link paint}
  */
 export function printableLines(text: string, color: boolean): string {
   return text.replace(color ? colorOrSteering : steering, (found) =>

@@ -84,7 +84,7 @@ const failures: readonly Failure[] = [
   },
 ];
 
-/** HTTP code of the answer that an error of the SDK stands for. */
+/** Returns the HTTP status of an AWS SDK error. */
 export const httpCodeOf = (error: unknown): number | undefined =>
   (error as { $metadata?: { httpStatusCode?: number } } | undefined)?.$metadata?.httpStatusCode;
 
@@ -99,8 +99,8 @@ export const isMissing = (error: unknown): boolean =>
   error instanceof Error && httpCodeOf(error) === 404 && !/^(NoSuchBucket$|KMS\.)/.test(error.name);
 
 /**
- * What a Run is told of an error of the SDK: one sentence with what to do. Of the server's own words only the code is repeated,
- * since its messages may quote the credentials.
+ * Converts an AWS SDK error to one sentence with advice for the Run. Only the server's error code is included, because its
+ * messages may quote the credentials.
  */
 export function storeError(error: unknown, { bucket, credentialsSecretName }: BucketSpec): StoreUnavailableError {
   if (error instanceof StoreUnavailableError) return error;

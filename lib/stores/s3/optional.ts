@@ -9,7 +9,7 @@ const understood = /Digest|Mismatch|Token|Time|^KMS\./;
 export const isUnsupported = (error: unknown): boolean =>
   error instanceof Error && unknown.has(httpCodeOf(error)) && !understood.test(error.name);
 
-/** A part of S3 that not every server has. It is used until the server has refused it and taken the plain way instead. */
+/** An S3 feature that some servers lack. It is used until the server rejects it and accepts the fallback. */
 export class Optional {
   #isMissing = false;
 

@@ -13,7 +13,7 @@ import {
 } from "#stores/port.ts";
 import { stream } from "./streams.ts";
 
-/** A place that is empty at first, and opens for whoever asks. */
+/** An initially empty storage location that any owner can open. */
 export interface StoreSubject {
   open(owner: StoreOwner): Store;
   /** References that are none of this place: of other drivers, of other places, and such as nobody has written. */
@@ -41,7 +41,7 @@ async function listed(store: ArtifactStore): Promise<StoredRun[]> {
   return runs;
 }
 
-/** What every driver keeps, asked through the port alone: a new driver runs this suite over a place of its own. */
+/** The contract of every driver, tested only through the port. A new driver runs this suite against its own storage. */
 export function storeContract(name: string, make: () => Promise<StoreSubject>): void {
   describe(`the contract of artifact stores: ${name}`, () => {
     const opened = async () => (await make()).open(owner);

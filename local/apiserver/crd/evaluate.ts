@@ -6,10 +6,10 @@ import type { SchemaNode } from "./schema-node.ts";
 import { childPath, entryPath } from "./validate.ts";
 
 /**
- * Evaluates the rules of a node and of everything below it.
+ * Evaluates the rules of a node and its descendants.
  *
- * @param old the value before, where it can be told which it was; undefined at creation. Rules that do not look at it are
- * skipped for parts that are the very same object as before.
+ * @param old the previous value, if it can be correlated; undefined on creation. Rules that do not use it are skipped for parts
+ * that are identical to the previous object.
  */
 export function evaluateRules(
   node: SchemaNode,
@@ -60,10 +60,7 @@ function evaluateItems(
 
 const blocking = new Set(["NotSupported", "Required", "TooLong", "TooMany", "TypeInvalid"]);
 
-/**
- * What stands in for the rules when the object is too broken to evaluate them on; undefined when they can be
- * evaluated.
- */
+/** Returns the error to report if the object is too invalid to evaluate its rules, and undefined otherwise. */
 export function rulesBlockedBy(errors: readonly FieldError[]): FieldError | undefined {
   if (!errors.some((error) => blocking.has(error.type))) return undefined;
   return invalid(

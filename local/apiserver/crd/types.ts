@@ -1,6 +1,6 @@
 /** The parts of apiextensions.k8s.io/v1 that this server reads. */
 
-/** The object as it stands in a manifest. */
+/** A CRD as it appears in a manifest. */
 export interface CustomResourceDefinition {
   readonly apiVersion?: string;
   readonly kind?: string;

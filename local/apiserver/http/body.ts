@@ -11,7 +11,7 @@ import { decodeProtobuf, UnknownMessageError } from "./protobuf/decode.ts";
 /** Media types of bodies that are read for every kind. */
 const bodyTypes = ["application/json", "application/yaml"];
 
-/** What a body says. */
+/** A parsed request body. */
 export interface Body {
   /** Undefined for an empty body. */
   readonly value: unknown;
@@ -23,7 +23,7 @@ export interface Body {
 
 const without = (value: unknown): Body => ({ value, duplicates: () => [] });
 
-/** What an API server says of a field that a body has twice. */
+/** The API server's message for a duplicate field. */
 export const duplicateText = (path: string): string => `duplicate field ${JSON.stringify(path)}`;
 
 /**

@@ -1,9 +1,9 @@
 /** What a reader of JSON makes of the names of members that stand twice in an object: it takes the last one. */
 
 /**
- * Where in a text each member stands, by its path, as `spec.steps[0].name`: at more than one place when it is there twice.
+ * Returns the offsets of each member by path, such as `spec.steps[0].name`. A duplicate member has several offsets.
  *
- * @param text JSON that has been parsed, and so is known to be well formed
+ * @param text JSON that has already been parsed, and is therefore well formed
  */
 export function memberOffsets(text: string): ReadonlyMap<string, readonly number[]> {
   const found = new Map<string, number[]>();
@@ -70,7 +70,7 @@ export function memberOffsets(text: string): ReadonlyMap<string, readonly number
   return found;
 }
 
-/** Paths of the members that stand more than once in their object, each once, in the order in which that is seen. */
+/** Returns the paths of duplicate members, once each, in the order in which the duplicates appear. */
 export function duplicateFields(offsets: ReadonlyMap<string, readonly number[]>): string[] {
   const seenAgain = ([, all]: readonly [string, readonly number[]]) => all[1] ?? 0;
   return [...offsets]

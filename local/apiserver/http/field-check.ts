@@ -14,11 +14,11 @@ export interface Checked {
 }
 
 /**
- * What a body says twice, and its unknown fields. Those of built-in kinds are told apart here, since the API server itself does not
- * know them in depth; those of custom kinds are found there, by their schemas.
+ * Checks a body for duplicate and unknown fields. Unknown fields of built-in kinds are detected here, because the embedded API
+ * server lacks their full schemas. For custom kinds, the server detects them from the CRD.
  *
- * @param method POST, PUT or PATCH; a JSON patch is not looked into
- * @throws StatusError 400 or 422 under `fieldValidation=Strict`
+ * @param method POST, PUT or PATCH; a JSON patch is not inspected
+ * @throws StatusError 400 or 422 with `fieldValidation=Strict`
  */
 export function checkFields(
   models: Models,

@@ -31,7 +31,7 @@ export function jsonAnswer(code: number, body: unknown, headers: HttpAnswer["hea
   return { code, headers: { "content-type": "application/json", ...headers }, body: JSON.stringify(body) };
 }
 
-/** A text answer. */
+/** Creates a plain text response. */
 export function textAnswer(code: number, body: string): HttpAnswer {
   return { code, headers: { "content-type": "text/plain; charset=utf-8" }, body };
 }

@@ -22,8 +22,9 @@ export interface PortForwardOptions {
 const form = /^\/api\/v1\/namespaces\/([^/]+)\/pods\/([^/]+)\/portforward$/;
 
 /**
- * `GET /api/v1/namespaces/NS/pods/NAME/portforward?ports=N` as a WebSocket: for each port a data and an error channel, both
- * begun by the port number in two bytes, little endian. The SPDY forms that kubectl speaks are refused with a clear word.
+ * Serves `GET /api/v1/namespaces/NS/pods/NAME/portforward?ports=N` as a WebSocket. Each port has a data channel and an error
+ * channel, which both start with the port number in two little-endian bytes. The SPDY protocols that kubectl uses are rejected
+ * with an explanation.
  */
 export function portForward(options: PortForwardOptions): Upgrades {
   const server = new WebSocketServer({ noServer: true, perMessageDeflate: false, handleProtocols: () => protocol });

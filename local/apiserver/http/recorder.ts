@@ -23,10 +23,10 @@ export interface Exchange {
   };
 }
 
-/** Is told of every exchange when its answer is known. */
+/** Called for each exchange once its response is known. */
 export type OnExchange = (exchange: Exchange) => void;
 
-/** The same handler, with somebody who listens. */
+/** Wraps a handler so that a listener sees each exchange. */
 export function recordHttp(handler: HttpHandler, onExchange: OnExchange): HttpHandler {
   return async (request) => {
     const answer = await handler(request);
@@ -35,7 +35,7 @@ export function recordHttp(handler: HttpHandler, onExchange: OnExchange): HttpHa
   };
 }
 
-/** The same API inside this process, with somebody who listens. */
+/** Wraps an in-process API so that a listener sees each exchange. */
 export function recordApi(api: ApiHandler, onExchange: OnExchange): ApiHandler {
   const recordExchange = (request: ApiRequest, answer: Exchange["answer"]) =>
     onExchange({ request: apiRequest(request), answer });

@@ -2,7 +2,7 @@ import type { FieldError } from "../field-errors.ts";
 import { getPath } from "../json.ts";
 import type { Draft, HookDeps, Kind, NameRule, ScalePaths, StoredObject } from "../types.ts";
 
-/** What has to be said about a built-in kind; the rest follows. */
+/** The definition of a built-in kind, from which everything else is derived. */
 export interface BuiltinKind {
   readonly group: string;
   readonly version: string;

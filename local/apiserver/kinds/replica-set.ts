@@ -6,7 +6,7 @@ import type { Draft, StoredObject } from "../types.ts";
 import { defineKind } from "./define.ts";
 import { podDefaults } from "./pod.ts";
 
-/** ReplicaSets; what acts on them is a controller of its own. */
+/** The ReplicaSet kind. A separate controller acts on these objects. */
 export const replicaSet = defineKind({
   group: "apps",
   version: "v1",

@@ -5,7 +5,7 @@ import { addKind, type Components } from "./components.ts";
 import type { Models } from "./models.ts";
 import { type Paths, pathsOf } from "./operations.ts";
 
-/** A document as text, with what tells it apart from an older one. */
+/** A serialized document, with a value that distinguishes it from older versions. */
 export interface Document {
   readonly text: string;
   readonly hash: string;

@@ -8,7 +8,7 @@ export type Labels = Readonly<Record<string, string>> | undefined;
 /** Whether labels are selected. */
 export type LabelSelector = (labels: Labels) => boolean;
 
-/** The text is no label selector. The message says what stands where. */
+/** A string is not a valid label selector. The message identifies the unexpected token. */
 export class SelectorError extends Error {
   override readonly name = "SelectorError";
 }

@@ -9,7 +9,7 @@ export interface Row {
   readonly body: string;
 }
 
-/** The file in which objects are kept: rows in, rows out. Every call is carried out at once. */
+/** The database file that stores the objects as rows. All calls are synchronous. */
 export interface Database {
   /** Revision of the last change, 0 when nothing was ever stored. */
   revision(): number;
@@ -23,7 +23,7 @@ export interface Database {
   close(): void;
 }
 
-/** One object as it is from a revision on; without a body it is gone. */
+/** The state of an object from a revision onward. A change without a body is a deletion. */
 export interface Change {
   readonly resource: string;
   readonly namespace: string;
@@ -33,7 +33,7 @@ export interface Change {
   readonly body: string | undefined;
 }
 
-/** There is no room for more on the disk of a database. */
+/** The disk that holds the database is full. */
 export class DiskFullError extends Error {
   override readonly name = "DiskFullError";
 }
@@ -51,12 +51,12 @@ const inMemory = ":memory:";
 const formatVersion = 1;
 
 /**
- * Opens or makes the file, which only its owner can read. Nobody else can open it until it is closed or the process ends.
+ * Opens or creates the database file, which only its owner can read. It stays locked until it is closed or the process exits.
  *
- * Commits survive the death of this process at any moment. After a power failure the last ones may be missing, but what
- * is there belongs together (WAL with `synchronous=NORMAL`: nothing waits for the disk).
+ * Commits survive a crash of this process at any moment. After a power failure, the last commits may be missing, but the data
+ * is consistent (WAL with `synchronous=NORMAL`, so nothing waits for the disk).
  *
- * @throws Error with advice when it is no database or of a newer form
+ * @throws Error with advice if the file is not a database or has a newer format
  */
 export function openDatabase(file: string): Database {
   const database = open(file);

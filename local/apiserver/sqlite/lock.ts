@@ -30,8 +30,8 @@ const lockTimeoutMs = 250;
 const held = new Set<DatabaseSync>();
 
 /**
- * Takes a state directory, which exists, for as long as the process lives. The kernel holds the lock (through SQLite,
- * because Node.js has no file locks of its own), so it is gone with the process however that ends.
+ * Locks an existing state directory for the lifetime of the process. The kernel holds the lock (through SQLite, because Node.js
+ * has no file locks), so it is released however the process exits.
  *
  * @throws StateInUseError
  */
@@ -55,7 +55,7 @@ export function lockState(directory: string): StateLock {
   };
 }
 
-/** Process that holds a state directory; undefined when none does, `"unknown"` where it does not say who it is. */
+/** Returns the process that holds a state directory: undefined if there is none, or `"unknown"` if it cannot be identified. */
 export function stateHolder(directory: string): number | "unknown" | undefined {
   if (!existsSync(lockFile(directory))) return undefined;
   const database = new DatabaseSync(lockFile(directory), { readOnly: true, timeout: 0 });

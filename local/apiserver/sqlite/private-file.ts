@@ -4,10 +4,10 @@ import { chmodSync, closeSync, openSync } from "node:fs";
 const besides = ["-wal", "-shm", "-journal"];
 
 /**
- * Makes the file of a database before SQLite does, which would let everybody read it; one that is there, and what lies beside
- * it, is taken from everybody but its owner.
+ * Creates the database file before SQLite does, because SQLite would make it world-readable. An existing file and its companion
+ * files are restricted to their owner.
  *
- * A file that is there is never opened: when a process closes a file, all locks go that it has on it (fcntl(2)).
+ * An existing file is never opened, because closing a file releases all of the process's locks on it (fcntl(2)).
  */
 export function keepPrivate(file: string): void {
   try {

@@ -3,8 +3,8 @@ import { dirname } from "node:path";
 import type { Cancel, Clock } from "#kube/ports.ts";
 
 /**
- * Room on a disk that is held back for the moment when there is no other: with it what exists can go on, end and be deleted, which is
- * how there will be room again.
+ * Disk space that is held in reserve until the disk is full. Releasing it lets existing objects be updated, finish and be
+ * deleted, which frees more space.
  */
 export interface Reserve {
   /** Gives the room to whoever needs it. */

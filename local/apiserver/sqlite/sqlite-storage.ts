@@ -25,14 +25,14 @@ export interface SqliteStorageOptions {
 }
 
 /**
- * Objects in memory for reading, and every change in a file. Changes that come close together share a commit;
- * {@link DurableStorage.settled} tells when it has happened.
+ * Serves reads from memory, and writes every change to a file. Changes that arrive close together share a commit, and {@link
+ * DurableStorage.settled} reports when it is done.
  *
- * While the disk is full, new objects are refused with 503 and a time to come again. What is there goes on and can be deleted, on the
- * room of the reserve.
+ * While the disk is full, new objects are rejected with 503 and a retry delay. Existing objects can still be updated and
+ * deleted, using the reserve.
  *
- * When the file cannot be written for another reason, `soon` gets a callback that throws, which ends the process: memory shows what
- * will never be stored. Nothing that was acknowledged is lost by that, and nothing is acknowledged any more.
+ * If the file cannot be written for another reason, `soon` receives a callback that throws, which ends the process, because
+ * memory then holds changes that will never be stored. No acknowledged change is lost, and no further change is acknowledged.
  */
 export function createSqliteStorage({ database, watchHistory, soon, reserve }: SqliteStorageOptions): DurableStorage {
   const memory = createMemoryStorage(watchHistory, {

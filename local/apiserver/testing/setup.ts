@@ -15,7 +15,7 @@ export interface Setup {
   readonly clock: VirtualClock;
 }
 
-/** A server with {@link Widget} unless `crds` say otherwise. */
+/** Creates a server that serves {@link Widget}, unless `crds` is set. */
 export function setup(options: Partial<ApiServerOptions> = {}): Setup {
   const clock = new VirtualClock();
   const server = createApiServer({ crds: [widgetCrd()], clock, random: seededRandom(1), ...options });

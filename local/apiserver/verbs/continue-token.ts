@@ -1,7 +1,7 @@
 import { badRequest } from "../errors.ts";
 import { isObject } from "../json.ts";
 
-/** Where a paged list goes on: the state it belongs to, and the last object of the page before. */
+/** The position at which a paged list resumes: its revision, and the last object of the previous page. */
 export interface ContinueToken {
   readonly revision: number;
   readonly after: { readonly namespace: string; readonly name: string } | undefined;

@@ -26,7 +26,7 @@ export interface DeleteOptions {
 
 /** Held by an owner until its dependents have lost their reference to it. */
 export const orphanFinalizer = "orphan";
-/** Held by an owner until its blocking dependents are gone. */
+/** The finalizer that an owner keeps until its blocking dependents are deleted. */
 export const foregroundFinalizer = "foregroundDeletion";
 
 /** DELETE of an object. */
@@ -67,10 +67,10 @@ export async function removeCollection(context: Context, request: VerbRequest): 
 }
 
 /**
- * Deletes by the rules of the API server: at once, or by a deletionTimestamp while there is a grace period or a
- * finalizer. Synchronous; the caller has checked preconditions and admission.
+ * Deletes an object by the API server's rules: immediately, or by setting a deletionTimestamp if there is a grace period or a
+ * finalizer. It is synchronous, and the caller has already checked preconditions and admission.
  *
- * @returns the object as it is afterwards, or last was when it is gone.
+ * @returns the updated object, or its last state if it was removed
  */
 export function deleteObject(
   context: Context,

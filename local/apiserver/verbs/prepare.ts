@@ -81,10 +81,7 @@ function changesNothing(draft: Draft, old: StoredObject): boolean {
   return jsonEqual({ ...draft.metadata, resourceVersion: "" }, { ...old.metadata, resourceVersion: "" });
 }
 
-/**
- * Asks the admission rules about a write; stays synchronous while they are.
- * @param warnings gets what they have to tell
- */
+/** Runs the admission rules for a write, synchronously if the rules are synchronous. @param warnings receives their warnings */
 export function admitWrite(
   context: Context,
   request: Pick<VerbRequest, "target" | "user">,

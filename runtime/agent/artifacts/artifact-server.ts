@@ -40,8 +40,8 @@ export interface ArtifactServerDeps {
 const maxDownloads = 16;
 
 /**
- * Reads stored artifacts back. Served is only what the status of a Run or WorkflowRun of the agent's namespace records now, by
- * a live read: a path that nobody was given leads nowhere, and the store refuses what another cluster or namespace owns.
+ * Serves stored artifacts. It serves only artifacts that a live read finds in the status of a Run or WorkflowRun in the agent's
+ * namespace, so guessing a path does not work. The store also rejects artifacts that another cluster or namespace owns.
  */
 export function createArtifactServer(
   deps: ArtifactServerDeps,

@@ -19,11 +19,11 @@ export interface SweepDeps {
 const pageSize = 500;
 
 /**
- * Removes the artifacts of Runs that are gone and that nobody refers to: no WorkflowRun that is still there, no Run that
- * has yet to end. Only what the owner marker says to be of this cluster and namespace is ever looked at; what was stored
- * in the last `minAgeMs` is left alone. Whatever cannot be read ends the sweep before anything is removed.
+ * Removes the artifacts of deleted Runs that no existing WorkflowRun and no unfinished Run references. It considers only
+ * artifacts whose owner marker names this cluster and namespace, and skips those stored in the last `minAgeMs`. Any read error
+ * ends the sweep before anything is removed.
  *
- * @returns UIDs of the Runs whose artifacts were removed
+ * @returns the UIDs of the Runs whose artifacts were removed
  */
 export async function sweepArtifacts(deps: SweepDeps, minAgeMs: number, signal: AbortSignal): Promise<string[]> {
   const { clock, logger, store } = deps;

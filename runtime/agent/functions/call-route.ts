@@ -9,7 +9,7 @@ import type { FunctionAnswer, FunctionCall } from "./call.ts";
 import { callStatus } from "./call-status.ts";
 import { streamFormat } from "./stream-format.ts";
 
-/** Whoever takes calls. */
+/** A function that accepts calls. */
 export interface Callable {
   call(call: FunctionCall): Promise<FunctionAnswer>;
   /** Hides the values of the function's Secrets. */
@@ -23,9 +23,9 @@ const form = /^\/runs\/([A-Za-z0-9-]+)\/(call|http)(\/[^?]*)?(?:\?(.*))?$/s;
 export const maxCallBytes = 1024 * 1024;
 
 /**
- * Answers one request.
- * @param find the function of a Run, by its UID
- * @returns false when the path is none of ours
+ * Handles one request.
+ * @param find returns the function of a Run, by UID
+ * @returns false if the path is not a function route
  */
 export function answerCall(
   request: IncomingMessage,

@@ -32,8 +32,8 @@ const languages: readonly Language[] = [
 ];
 
 /**
- * Finds the file of a handler `module.function`; its ending tells the language.
- * @param directory where the source is
+ * Finds the file of a handler `module.function`. Its extension determines the language.
+ * @param directory the source directory
  * @throws HandlerNotFoundError
  */
 export async function findHandler(files: Files, directory: string, handler: string): Promise<Handler> {

@@ -41,8 +41,8 @@ interface Waiting {
 const startsBeforeGivingUp = 3;
 
 /**
- * Warm workers of one function. It begins with one and starts others when calls would wait; the one used last is taken first, so
- * that the others cool down alone. A worker is never given a second call before the first is over.
+ * The warm workers of one function. The pool starts with one worker, and adds more when calls would have to wait. It prefers
+ * the most recently used worker, so that the others become idle. A worker handles one call at a time.
  */
 export class WorkerPool {
   readonly #deps: PoolDeps;

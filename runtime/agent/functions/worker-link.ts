@@ -8,8 +8,8 @@ import type { Worker, WorkerConnection } from "./worker.ts";
 const bytesType = "application/octet-stream";
 
 /**
- * Calls the handler in one worker process, one call at a time. The worker runs the user's code: whatever it says is checked, and
- * one that breaks the protocol is sent away.
+ * Calls the handler in one worker process, one call at a time. The worker runs user code, so every message is validated, and a
+ * worker that violates the protocol is disconnected.
  */
 export class WorkerLink implements Worker {
   readonly #connection: WorkerConnection;

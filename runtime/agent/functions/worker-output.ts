@@ -6,10 +6,7 @@ import type { RunLog } from "#runtime/logs/run-log.ts";
 const maxHeldBytes = 8 * 1024;
 const newline = 0x0a;
 
-/**
- * What one worker prints, for the log that all workers of a function share: whole lines, so that those of calls beside each other
- * do not mix.
- */
+/** Writes one worker's output to the function's shared log in complete lines, so that concurrent calls do not mix within a line. */
 export class WorkerOutput {
   readonly #log: RunLog;
   readonly #offset: number;

@@ -6,7 +6,7 @@ import type { AgentFlags } from "../flags.ts";
 import { podKey } from "./pod-key.ts";
 import { type ServicePortDeps, serveServices } from "./service-port.ts";
 
-/** Opens the port of sessions, functions and kept logs; undefined where the flags name nobody who could call it. */
+/** Opens the port for sessions, functions and stored logs. Returns undefined if the flags allow no callers. */
 export function openServices(
   { serviceAddress: address, installation, podIp: host, self }: AgentFlags,
   deps: ServicePortDeps & Pick<AgentDeps, "client" | "random">,

@@ -5,7 +5,10 @@ import { join } from "node:path";
 import type { Clock, Random } from "#kube/ports.ts";
 import { type Certificate, loopbackCertificate } from "#tls/certificate.ts";
 
-/** Kept in the agent's private directory, which outlives a restart of its container: what its Runs tell of it stays true. */
+/**
+ * Returns the Pod's key. It is stored in the agent's private directory, which survives a container restart, so the certificate
+ * in the status of its Runs stays valid.
+ */
 export async function podKey(clock: Clock, random: Random): Promise<Certificate> {
   const file = join(tmpdir(), "kruntimes-agent-key.json");
   try {

@@ -56,7 +56,7 @@ export interface ServiceHostDeps {
   readonly finalize: (message: string) => Promise<boolean>;
 }
 
-/** How a service ended by itself. */
+/** How a service ended without being stopped. */
 export type ServiceEnd = { readonly kind: "drained" } | { readonly kind: "expired"; readonly message: string };
 
 /**

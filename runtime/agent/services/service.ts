@@ -19,7 +19,7 @@ export interface Service {
   connect(socket: MessageSocket): Promise<void>;
 }
 
-/** How long a service may be without somebody who uses it, in milliseconds; absent means for ever. */
+/** How long a service may be unused, in milliseconds. An absent value means no limit. */
 export interface ServiceLimits {
   /** Without a connected client. */
   readonly leaseMs?: number;

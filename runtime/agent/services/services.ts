@@ -20,11 +20,11 @@ const defaultQueueSize = 32;
 export const isService = (run: Run): boolean => modeOf(run.spec) !== "task";
 
 /**
- * What serves the requests of a Run.
+ * Creates the service that handles a Run's requests.
  *
- * @param base what its processes are started with
- * @param place its files, its log, and the mask for its error messages
- * @param write writes a move of the Run; false when the Run is not ours any more
+ * @param base the settings with which its processes start
+ * @param context its files, its log, and the mask for its error messages
+ * @param write writes a transition of the Run; returns false if this agent no longer owns the Run
  */
 export function createService(
   deps: AgentDeps,

@@ -9,7 +9,7 @@ export type OperationEvent = { readonly seq: number } & (
   | { readonly type: "failed"; readonly reason: SessionFailure; readonly message: string }
 );
 
-/** One operation and those of its events that its client has not acknowledged. */
+/** One operation, and the events that its client has not acknowledged yet. */
 export class Operation {
   readonly id: string;
   /** Of its content: an id that comes again with another one is a mistake. */

@@ -38,8 +38,9 @@ const terminalSuffix = "+tty";
 const backgroundSuffix = "+bg";
 
 /**
- * A session: commands by the executor, files by the agent. The executor keeps the output of commands until the client has it, and
- * remembers which ids it has started: so an agent that starts again goes on where the last one was, and nothing runs twice.
+ * A session. The executor runs its commands, and the agent handles its files. The executor buffers a command's output until the
+ * client has received it, and remembers which IDs it has started. A restarted agent therefore resumes where it stopped, and no
+ * command runs twice.
  */
 export class Session implements Service {
   readonly #deps: SessionDeps;

@@ -10,11 +10,11 @@ import { type AgentDeps, killGraceMs } from "#runtime/agent/deps.ts";
 /** Name of the workspace with whose other Runs it shares. */
 export const sharesIn = ({ spec }: Run): string | undefined => spec.mode?.task?.shared && spec.workspace?.name;
 
-/** Whether nothing is kept running for it any more. */
+/** Whether the workspace's background processes should be stopped. */
 export const isOver = ({ metadata, spec }: PersistentWorkspace): boolean =>
   spec.ttlSecondsAfterUnused !== undefined || metadata.deletionTimestamp !== undefined;
 
-/** Resolves when nothing runs any more that was left for the workspace of that name. */
+/** Stops the background processes of a workspace, and resolves when they have exited. */
 export async function endBackground({ executor }: AgentDeps, name: string): Promise<void> {
   const { backgroundOwners } = await executor.health();
   if (backgroundOwners?.includes(name)) await executor.cancel({ runUid: name, attempt: 1 }, killGraceMs);

@@ -6,7 +6,7 @@ import { type Files, isFilesError } from "#files/port.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { parseOutputs } from "#runtime/outputs/parse.ts";
 
-/** The files say something that cannot be done. No later Run begins without the variables that it counts on. */
+/** The shared files are invalid. This prevents a later Run from starting without the variables that it depends on. */
 export class SharedFileError extends Error {
   override readonly name = "SharedFileError";
 }

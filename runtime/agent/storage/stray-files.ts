@@ -17,11 +17,11 @@ const together = 10_000;
 const pageSize = 500;
 
 /**
- * Removes the directories of Runs that an earlier process of the agent left, each when its Run is over. A Run that goes on
- * keeps them, wherever it is: Pods may share one volume (a claim that several of them mount), so the directory may be at
- * work in another Pod, or will be at any moment. So this resolves only when none is left that is not ours.
+ * Removes the Run directories that a previous agent process left, each once its Run has finished. An unfinished Run keeps its
+ * directory, whichever Pod it is on: Pods may share a volume (a claim that several Pods mount), so another Pod may be using the
+ * directory, or may start to. The promise therefore resolves only when all remaining directories belong to this agent.
  *
- * @param isOurs whether the Run of that UID is at work here, and removes its directory itself
+ * @param isOurs whether the Run with that UID is running here, and will remove its own directory
  */
 export async function removeStrayFiles(
   deps: AgentDeps,

@@ -23,13 +23,13 @@ const spread = 1 / 12;
 /** No upload of an agent that lives takes a day. */
 const abandonedMs = 86_400_000;
 
-/** Name of the Lease that says when the artifacts of a Runtime were swept. */
+/** The name of the Lease that records when a Runtime's artifacts were last swept. */
 export const sweepLease = (runtime: string): string => `runtime-${runtime}-sweep`;
 
 /**
- * Sweeps the artifacts of this agent's Runtime whenever it is due, until `signal` is aborted. The Lease is the turn: who
- * writes it sweeps, and nobody else before it has run out. It is not renewed while a sweep lasts: two sweeps at a time
- * would do no harm, since each of them removes only what nobody refers to. So clocks that differ do no harm either.
+ * Sweeps the artifacts of this agent's Runtime periodically, until `signal` is aborted. The agent that writes the Lease sweeps,
+ * and no other agent sweeps until the Lease expires. The Lease is not renewed during a sweep. Concurrent sweeps are harmless,
+ * because each removes only unreferenced artifacts, so clock skew is harmless too.
  */
 export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promise<void> {
   const { clock, random, logger, intervalMs } = deps;

@@ -65,7 +65,7 @@ export function tarGz(...entries: RawEntry[]): Buffer {
   return gzipSync(tar(...entries));
 }
 
-/** All entries of a tree at once. */
+/** Collects all entries of a tree. */
 export async function treeOf(files: Files, directory: string, limits: TreeLimits): Promise<TreeEntry[]> {
   const entries: TreeEntry[] = [];
   for await (const entry of walkTree(files, directory, limits, "tree")) entries.push(entry);

@@ -19,7 +19,7 @@ export function oomGroup(): string | undefined {
 
 const sumOf = (text: string, lines: RegExp) => text.matchAll(lines).reduce((sum, [, size]) => sum + Number(size), 0);
 
-/** What the kernel cannot take back, and the limit: without one that of the machine. */
+/** Returns the memory that the kernel cannot reclaim, and the limit. Without a cgroup limit, the limit is the machine's memory. */
 export function usageOf(cgroup: string): { readonly used: number; readonly limit: number } {
   const stat = textOf(`${cgroup}/memory.stat`);
   // Linux has the line `kernel` since 5.18.

@@ -6,7 +6,10 @@ import type { Memory } from "./port.ts";
 /** Where cgroup v2, then v1, keep the count, seen from inside a container. */
 const countFiles = ["/sys/fs/cgroup/memory.events", "/sys/fs/cgroup/memory/memory.oom_control"];
 
-/** How to read the count; gives undefined where the machine does not tell (no container, or another cgroup layout). */
+/**
+ * Returns a reader for the OOM kill count. It returns undefined if the count is unavailable (no container, or another cgroup
+ * layout).
+ */
 export function oomCounter(files: readonly string[] = countFiles): () => number | undefined {
   const file = files.find((candidate) => countIn(candidate) !== undefined);
   if (file === undefined) return () => undefined;

@@ -10,8 +10,9 @@ import { ownCgroups } from "./own-cgroups.ts";
 import type { Memory } from "./port.ts";
 
 /**
- * @param notePath outlives the container. The note is a link that is never followed: it has a bound, and reading it cannot block.
- * @returns also what Health says of it
+ * @param notePath a path that outlives the container. The note is a symbolic link that is never followed, so its size is
+ * bounded and reading it cannot block.
+ * @returns the memory port, and the details that Health reports
  */
 export function systemMemory(
   notePath: string,

@@ -19,8 +19,8 @@ const readerMs = 600_000;
 const readerStartMs = 120_000;
 
 /**
- * The Pods whose agents have the store of a reference: those of the Runtime that made it, and of every other one of the namespace with
- * the same store. Where there is none, a Runtime is asked for a Pod that only reads.
+ * Returns the Pods whose agents can read an artifact's store: the Pods of the Runtime that stored it, and of every other
+ * Runtime in the namespace with the same store. If there are none, it requests a reader Pod from a Runtime.
  */
 export async function readersOf(
   { client, clock }: { readonly client: Client; readonly clock: Clock },

@@ -33,7 +33,7 @@ export type OpenBytes = (start: number) => Promise<AsyncIterable<Uint8Array>>;
 
 type Promised = Pick<ArtifactRef, "name" | "sizeBytes" | "digest">;
 
-/** Writes one artifact into a partial file and verifies it; goes on where an earlier try has ended. */
+/** Writes one artifact to a partial file and verifies it. It resumes where an earlier attempt stopped. */
 export class Download {
   readonly #ref: Promised;
   readonly #file: PartialFile;

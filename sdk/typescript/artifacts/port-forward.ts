@@ -13,9 +13,9 @@ const error = 1;
 const maxMessageBytes = 32 * 1024;
 
 /**
- * A connection to a port of a Pod, on the Pod's own 127.0.0.1 (`pods/portforward`).
+ * Connects to a port on a Pod's 127.0.0.1 (`pods/portforward`).
  *
- * @throws StatusError when the API server refuses, TransportError when it does not answer or has no wire
+ * @throws StatusError if the API server rejects the request, TransportError if it does not respond or runs in process
  */
 export async function forwardPort(
   transport: Transport,

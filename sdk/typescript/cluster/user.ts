@@ -14,10 +14,7 @@ const selfReviews: ResourceType<SelfReview> = {
   namespaced: false,
 };
 
-/**
- * Who the caller is to the cluster; undefined where it does not tell.
- * @throws StatusError 401 when the cluster does not know the token
- */
+/** Returns the caller's username, or undefined if the cluster does not report it. @throws StatusError 401 for an invalid token */
 export async function userOf(client: Client): Promise<string | undefined> {
   try {
     // It has no name, and is not kept.

@@ -17,14 +17,14 @@ export interface FollowDeps {
   readonly onTrouble?: (error: Error) => void;
 }
 
-/** What is there of a log that is followed: records, and where it goes on, if need be as a stream that was opened there. */
+/** The start of a followed log: the existing records, the cursor after them, and optionally a stream that is already open there. */
 export interface Beginning extends LogSnapshot {
   readonly stream?: AsyncIterable<LogItem | LogGroup>;
 }
 
 /**
- * Hands on the records of a snapshot, then those of a stream from its cursor; a stream that breaks, or a service that is away
- * for a while, is asked again after the last record that came. In batches.
+ * Yields batches of records: first from a snapshot, then from a stream that starts at its cursor. If the stream breaks or the
+ * service is temporarily unavailable, it resumes after the last record received.
  */
 export async function* followFrom(
   first: Beginning,

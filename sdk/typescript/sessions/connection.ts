@@ -29,8 +29,8 @@ export interface ConnectionDeps {
 }
 
 /**
- * The line to a session: one WebSocket for all operations. When it breaks another one is opened, and each operation goes on after the
- * last event that arrived, so that nothing is lost and nothing comes twice.
+ * The connection to a session, with one WebSocket for all operations. If it breaks, a new WebSocket is opened and each
+ * operation resumes after its last event, so that no event is lost or duplicated.
  */
 export class SessionConnection {
   readonly #deps: ConnectionDeps;

@@ -102,9 +102,9 @@ export interface RequestDeps {
 export const answerTimeoutMs = 30_000;
 
 /**
- * Creates a WorkflowAction and waits for its answer.
+ * Creates a WorkflowAction and waits for its result.
  *
- * @throws ActionError when it is refused or nobody answers; StatusError when the API server will not have it
+ * @throws ActionError if the action fails or has no result; StatusError if the API server rejects it
  */
 export async function performAction(
   request: ActionRequest,

@@ -20,11 +20,11 @@ export interface FollowSteps {
 }
 
 /**
- * Shows the output of the steps of a WorkflowRun as they begin, in each job after that of its earlier attempts, until it has ended and
- * everything was shown.
+ * Shows the output of a WorkflowRun's steps as they start, until the run has finished and all output is shown. Within a job,
+ * the output of earlier attempts comes first.
  *
- * @returns how it has ended; undefined when the signal was aborted before
- * @throws DeletedError when the run is deleted
+ * @returns the final state, or undefined if the signal was aborted first
+ * @throws DeletedError if the run is deleted
  */
 export async function followSteps(
   run: WorkflowRun,

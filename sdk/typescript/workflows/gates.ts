@@ -13,9 +13,9 @@ export interface Gate {
 }
 
 /**
- * Tells once of each gate in the cluster when it begins to wait, until the signal is aborted.
+ * Reports each gate in the cluster once, when it starts waiting, until the signal is aborted.
  *
- * @param onGate its second argument is aborted when that gate waits no longer
+ * @param onGate its second argument is aborted when the gate stops waiting
  */
 export function watchGates(
   onGate: (gate: Gate, over: AbortSignal) => void,

@@ -11,9 +11,9 @@ import { followSteps } from "./follow-steps.ts";
 import { type StepRun, stepRuns } from "./step-runs.ts";
 
 /**
- * What the steps of a WorkflowRun print: while it goes on as it comes, afterwards one step after the other.
+ * Yields the output of a WorkflowRun's steps: live while the run is in progress, or step by step if it has finished.
  *
- * @throws DeletedError when the run is deleted; StatusError when there is none
+ * @throws DeletedError if the run is deleted; StatusError if it does not exist
  */
 export async function* readWorkflowLog(
   name: string,

@@ -35,9 +35,9 @@ export interface StepRuns {
 }
 
 /**
- * The Runs of all steps that have begun, those of earlier attempts included; those of an Action stand for the step that uses it.
+ * Returns the Runs of all started steps, including earlier attempts. The Runs of an Action represent the step that uses it.
  *
- * @param order of the jobs, as a plan has it
+ * @param order the order of the jobs in the plan
  */
 export function stepRuns(run: WorkflowRun, family: Family, order?: readonly string[]): StepRuns {
   const [steps, gone]: [StepRun[], string[]] = [[], []];

@@ -7,7 +7,10 @@ import type { UsedRuns } from "./used-runs.ts";
 /** The same for steps that run one after the other: those of a job, or of one job in the Workflow that it uses. */
 const chainOf = ({ job, path }: StepRun): string => [job, ...path.slice(1, -1)].join("/");
 
-/** Shows the output of the steps of a WorkflowRun while it goes on: of each Run once, and of a job what came earlier first. */
+/**
+ * Shows the output of the steps of a running WorkflowRun. Each Run is shown once, and each job's output is in chronological
+ * order.
+ */
 export class StepStreams {
   readonly #show: (step: StepRun) => Promise<void>;
   /** By the name of the Run. */

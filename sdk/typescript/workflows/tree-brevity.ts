@@ -3,7 +3,7 @@ import type { TreeNode } from "./tree-model.ts";
 /** Characters by which a quotation is known: its end may be cut off. */
 const quotedLength = 60;
 
-/** Without the messages that only quote why a part failed: that stands at the part. */
+/** Removes messages that only repeat why a child failed, because the child already shows that. */
 export function withoutRepeatedMessages(node: TreeNode): TreeNode {
   const isQuoted = ({ phase, message }: TreeNode) => {
     const [beginning] = message?.slice(0, quotedLength).split("\n") ?? [];

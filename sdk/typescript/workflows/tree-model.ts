@@ -14,7 +14,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { cut, printable } from "../text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "./used-runs.ts";
 
-/** One line as people see it: a WorkflowRun, a job, a step or a Run of its own, with what belongs to it. */
+/** One line of the displayed tree, with its children: a WorkflowRun, a job, a step or a standalone Run. */
 export interface TreeNode {
   readonly name: string;
   readonly phase: WorkflowRunPhase | JobPhase | StepPhase | RunPhase;
@@ -30,11 +30,11 @@ export interface TreeNode {
 }
 
 /**
- * The tree of a WorkflowRun.
+ * Builds the tree of a WorkflowRun.
  *
  * @param now milliseconds since the epoch
- * @param order of the jobs, as a plan has it; without it jobs stand in the order in which they started
- * @param used the runs that its jobs, and theirs, are: unfolded where they are known
+ * @param order the order of the jobs in the plan; by default, jobs are sorted by start time
+ * @param used the child WorkflowRuns of its jobs, recursively; known runs are expanded
  */
 export function treeOf(run: WorkflowRun, now: number, order?: readonly string[], used: UsedRuns = noneUsed): TreeNode {
   const { status } = run;
@@ -143,7 +143,7 @@ function stepNode(step: StepStatus, now: number): TreeNode {
   };
 }
 
-/** What a run that goes on lacks: its turn, or a place for the files of a job. Its phase and those of its jobs stay silent. */
+/** Returns what an unfinished run is waiting for: its concurrency group, or a job's workspace. The phases do not show this. */
 export function lackOf({ status }: WorkflowRun): Pick<Condition, "reason" | "message"> | undefined {
   if (status === undefined || hasEnded(status.phase)) return undefined;
   const { job, message } = status.concurrency?.find(({ phase }) => phase === "Pending") ?? {};

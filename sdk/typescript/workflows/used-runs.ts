@@ -7,7 +7,7 @@ export type UsedRuns = ReadonlyMap<string, WorkflowRun>;
 /** For a WorkflowRun whose jobs are not looked into. */
 export const noneUsed: UsedRuns = new Map();
 
-/** The WorkflowRun that a job is, where it is known. Names that somebody made go round in a circle have an end. */
+/** Returns a job's child WorkflowRun, if it is known. The depth is limited, in case the names form a cycle. */
 export function usedBy(job: JobStatus, used: UsedRuns, level: number): WorkflowRun | undefined {
   return level >= maxLevels || job.workflowRunName === undefined ? undefined : used.get(job.workflowRunName);
 }

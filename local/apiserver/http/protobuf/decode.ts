@@ -32,9 +32,9 @@ function parseField(text: string): Field {
 }
 
 /**
- * An object in Kubernetes' protobuf form as the JSON that would say the same.
+ * Converts an object from the Kubernetes protobuf encoding to the equivalent JSON.
  *
- * @throws MalformedMessageError when the bytes are no such object, UnknownMessageError for a kind that is not read in this form
+ * @throws MalformedMessageError if the bytes are invalid, UnknownMessageError if protobuf is not supported for the kind
  */
 export function decodeProtobuf(bytes: Buffer): JsonObject {
   if (!bytes.subarray(0, magic.length).equals(magic))

@@ -7,7 +7,7 @@ export interface WireField {
 }
 
 /**
- * The fields of a message, in the order in which they stand there; the kinds that are served have no numbers of a fixed size.
+ * Yields the fields of a message in wire order. The served kinds have no fixed-size numbers.
  *
  * @throws MalformedMessageError
  */

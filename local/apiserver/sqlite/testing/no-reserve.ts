@@ -1,4 +1,4 @@
 import type { Reserve } from "#apiserver/sqlite/reserve.ts";
 
-/** For a disk that always has room. */
+/** A reserve for a disk that is never full. */
 export const noReserve: Reserve = { release() {}, refill: (done) => done(), close() {} };
