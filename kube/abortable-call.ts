@@ -6,7 +6,7 @@ interface Started {
 export interface AbortableCall {
   /** The request has its connection, and nothing is sent yet. */
   start(call: Started): void;
-  /** It is over: the signal means nothing any more. */
+  /** Marks the call as finished, after which the signal has no effect. */
   end(): void;
 }
 

@@ -31,10 +31,7 @@ export interface CacheReader<T extends KubeObject, I extends string = string> {
   synced(): boolean;
   /** Resolves when {@link synced}, or rejects when the signal is aborted first. */
   whenSynced(signal?: AbortSignal): Promise<void>;
-  /**
-   * Calls `listener` after each change from now on; what is here already is not told. A listener that throws is logged
-   * and disturbs nobody.
-   */
+  /** Calls `listener` after each later change, but not for existing objects. An error from a listener is logged and ignored. */
   onChange(listener: ChangeListener<T>): Cancel;
 }
 
@@ -119,10 +116,10 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
   }
 
   /**
-   * Makes the answer of a local create, update or patch visible at once. Call it only for objects that the selectors
-   * of this cache choose, or chose before the write: of others no watch event would ever tell the end.
+   * Makes the result of a local create, update or patch visible immediately. Call it only for objects that match this cache's
+   * selectors, or matched them before the write, because no watch event would ever remove other objects.
    *
-   * @param basis the resourceVersion that the write had as its precondition: what it replaced cannot come back then
+   * @param basis the resourceVersion that was the write's precondition, which prevents the replaced version from reappearing
    */
   noteWrite(object: T, basis?: string): void {
     const key = keyOf(object);
@@ -132,8 +129,8 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
   }
 
   /**
-   * Shows that the API server accepted a local deletion: the kept object carries a `deletionTimestamp` from now on.
-   * It goes when the watch says so, since finalizers and grace periods may keep it alive.
+   * Records that the API server accepted a local deletion, by giving the cached object a `deletionTimestamp`. The object is
+   * removed only when the watch reports that, because finalizers and grace periods may keep it alive.
    */
   noteDelete(object: { metadata: { name: string; namespace?: string; uid?: string } }): void {
     const key = keyOf(object);
@@ -160,7 +157,7 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
     if (this.#ledger.admitListed(key, this.#objects.get(key), next)) this.#replace(key, next);
   }
 
-  /** For the reflector: an object that is gone, or that the selectors no longer choose. */
+  /** For the reflector: removes an object that was deleted or no longer matches the selectors. */
   remove(object: T): void {
     const key = keyOf(object);
     const current = this.#objects.get(key);
@@ -168,8 +165,8 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
   }
 
   /**
-   * For the reflector: a list is complete, and what it did not contain is gone. Objects that a local write made
-   * visible after the list began stay.
+   * For the reflector: removes the objects that a completed list did not contain. Objects that a local write made visible after
+   * the list began are kept.
    */
   listed(keys: ReadonlySet<string>, begun: WritePosition): void {
     for (const key of [...this.#objects.keys()]) {
@@ -181,7 +178,7 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
     for (const resolve of this.#waiters.splice(0)) resolve();
   }
 
-  /** For the reflector: to be taken before a list, so that {@link listed} can tell local writes before and after. */
+  /** For the reflector: call this before a list, so that {@link listed} can distinguish earlier local writes from later ones. */
   beginList(): WritePosition {
     return this.#ledger.position();
   }
@@ -241,7 +238,7 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
     }
   }
 
-  /** In order, also when a listener writes: its change is told after the one that it was told of. */
+  /** Notifies listeners in order. If a listener writes, its change is delivered after the current change. */
   #notify(): void {
     if (this.#notifying) return;
     this.#notifying = true;

@@ -12,11 +12,11 @@ export interface CallLimit {
   readonly signal: AbortSignal;
   /** Milliseconds until the deadline. */
   left(): number;
-  /** Waits for something that has a limit of its own: the deadline moves on by as much. */
+  /** Waits for work that has its own timeout, and extends the deadline by the time that it takes. */
   hold<T>(work: () => Promise<T>): Promise<T>;
   /** Ends the deadline only: a stream is open. */
   open(): void;
-  /** Ends everything: the call is over. Always to be called. */
+  /** Releases the timer and listeners. Always call this when the call has finished. */
   release(): void;
   /** Ends the call. */
   abort(): void;

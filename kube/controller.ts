@@ -7,8 +7,8 @@ export interface ControllerOptions {
   /** For logs and metrics, e.g. `run-ttl`. */
   readonly name: string;
   /**
-   * One pass over a key: look at what is, do what is due. The signal is aborted when the controller stops or the
-   * deadline of the pass is over; the pass should then end soon.
+   * Reconciles one key. The signal is aborted when the controller stops or the pass exceeds its deadline, and the pass should
+   * then return promptly.
    */
   readonly reconcile: (key: string, signal: AbortSignal) => Promise<Outcome>;
   readonly clock: Clock;
@@ -21,9 +21,9 @@ export interface ControllerOptions {
   /** Back-off of failing keys in milliseconds; defaults 100 and 60,000. */
   readonly baseDelayMs?: number;
   readonly maxDelayMs?: number;
-  /** Told how long each pass took, in milliseconds. */
+  /** Called with the duration of each pass, in milliseconds. */
   readonly onPass?: (controller: string, ms: number) => void;
-  /** Told of every fatal outcome, so that it can be recorded (event, condition). Must not throw. */
+  /** Called for every fatal outcome, so that it can be recorded as an event or condition. Must not throw. */
   readonly onFatal?: (key: string, outcome: Extract<Outcome, { kind: "fatal" }>) => void;
 }
 

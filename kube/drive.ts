@@ -14,7 +14,7 @@ export interface Step<Status, Effect> {
 }
 
 export interface Drive<Seen, Status, Effect> {
-  /** Everything the decision needs, from caches; the only reader. Undefined = there is no such object (any more). */
+  /** Reads everything that the decision needs from caches. No other step reads. Returns undefined if the object does not exist. */
   gather(): Seen | undefined | Promise<Seen | undefined>;
   /** Pure: observes and steps the machine until it settles. A long one lets others have their turn on the way. */
   step(seen: Seen, now: number): Step<Status, Effect> | Promise<Step<Status, Effect>>;

@@ -12,7 +12,7 @@ export interface RecorderOptions {
   readonly logger: Logger;
   /** Shown as the source of the Events, e.g. `kruntimes.io/scheduler`. */
   readonly component: string;
-  /** This process among those of the component, e.g. the Pod name. */
+  /** Identifies this replica of the component, for example by its Pod name. */
   readonly instance: string;
 }
 
@@ -24,7 +24,7 @@ export interface EventRecorder extends Recorder {
 
 type About = Parameters<Recorder["event"]>[0];
 
-/** One Event object, and what is to be told about it. */
+/** One Event object, and the repetitions that are still to be reported. */
 interface Series {
   readonly key: string;
   readonly event: New<Event>;
@@ -37,9 +37,9 @@ interface Series {
 
 /** Repetitions within this time belong to one Event; as long as client-go takes it. */
 const SERIES_MS = 6 * 60_000;
-/** Repetitions are told at most this often. */
+/** The minimum interval between reports of repetitions. */
 const REPEAT_MS = 30_000;
-/** New Events about one object: this many at once, then one every five minutes; as client-go. */
+/** The rate limit for new Events about one object, as in client-go: a burst of this size, then one every five minutes. */
 const BURST = 25;
 const REFILL_MS = 300_000;
 const MAX_QUEUE = 1000;
@@ -125,7 +125,7 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
     item.sentCount = count;
   }
 
-  /** Tells repetitions, and forgets series and buckets that are over. */
+  /** Reports repetitions, and drops expired series and buckets. */
   function sweep(): void {
     cancelSweep = undefined;
     const now = clock.now();

@@ -28,8 +28,8 @@ export interface HttpTransportOptions {
   /** URL of the API server, with a path if it is behind one. */
   readonly server: string;
   /**
-   * Reads the credentials that are valid now, from files or a plug-in. Asked at most every `credentialsMs`, and with
-   * `renew` after the server refused the last ones.
+   * Reads the current credentials from files or a plugin. Called at most every `credentialsMs`, and with `renew` after the
+   * server rejected the previous credentials.
    */
   readonly credentials: (renew: boolean) => Promise<Credentials>;
   /** Proxy that leads to the server: `http:`, `https:` or `socks5:`, with user and password if it wants them. */
@@ -39,18 +39,18 @@ export interface HttpTransportOptions {
   readonly logger: Logger;
   /** How long credentials are used before they are read again, in milliseconds; default 10,000. */
   readonly credentialsMs?: number;
-  /** Connections for ordinary calls; default 16. Streams have one each, leases two of their own. */
+  /** The number of connections for ordinary calls. Default: 16. Each stream has a dedicated connection, and leases have two. */
   readonly connections?: number;
   /** Largest line of a stream in bytes; default 8 MiB (an object in etcd has at most 1.5 MiB). */
   readonly maxLineBytes?: number;
   /** Largest body of an answer in bytes; default 128 MiB. */
   readonly maxBodyBytes?: number;
   readonly userAgent?: string;
-  /** Told what the server warns of, with any answer: deprecated or unknown fields, what an admission webhook has found. */
+  /** Called with each warning from the server, such as deprecated or unknown fields, or a warning from an admission webhook. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
 
-/** Sending again after a refusal for the moment: more would only hide an overload from the back-off of the callers. */
+/** The limit on retries after a temporary rejection. More retries would only hide an overload from the callers' backoff. */
 const MAX_RETRIES = 3;
 /** Pause after a 429 without Retry-After. */
 const DEFAULT_RETRY_AFTER_MS = 1000;
@@ -60,7 +60,7 @@ interface Pools {
   readonly tls: string;
   readonly calls: Pool;
   readonly streams: Pool;
-  /** Of their own, so that a renewal never queues behind a list. */
+  /** A dedicated pool, so that a lease renewal never queues behind a list. */
   readonly leases: Pool;
 }
 
@@ -269,8 +269,8 @@ export function httpTransport(options: HttpTransportOptions): Transport {
 }
 
 /**
- * Whether the server asks to send it again, as client-go reads it: by 429, or by Retry-After with any failure of its own. After a 504
- * the request may have taken effect: what would make a second object is left to the caller.
+ * Whether the server asks for a retry, by client-go's rules: a 429, or a 5xx with Retry-After. After a 504 the request may have
+ * taken effect, so a request that could create a second object is left to the caller.
  */
 function mayBeSentAgain({ method }: ApiRequest, { code, retryAfterMs }: StatusError): boolean {
   if (code === 504 && method === "POST") return false;

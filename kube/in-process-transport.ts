@@ -54,7 +54,7 @@ export function memoryTransport(server: ApiHandler, clock: Clock): Transport {
   };
 }
 
-/** The request as the server gets it: with a body of its own, and a signal that covers every reason to stop. */
+/** Returns the request as the server receives it: with a copy of the body, and a signal that covers every reason to stop. */
 function received(request: ApiRequest, { signal }: CallLimit): ApiRequest {
   return { ...request, ...(request.body === undefined ? {} : { body: copyJson(request.body) }), signal };
 }
@@ -75,7 +75,7 @@ function asApiError(what: string, error: unknown): Error {
   return new StatusError(failure(500, "InternalError", `${what}: ${message}`), undefined, { cause: error });
 }
 
-/** Hands events over one by one; ends quietly and at once when the limit ends, whatever the source does. */
+/** Yields events one at a time. When the limit ends, it stops immediately and without an error, regardless of the source. */
 function events<T>(limit: CallLimit, source: AsyncIterable<unknown>): AsyncIterableIterator<T> {
   const { signal } = limit;
   const iterator = source[Symbol.asyncIterator]();

@@ -2,8 +2,8 @@ import type { Work } from "#api/work.ts";
 import { type Clock, sleep } from "#kube/ports.ts";
 
 /**
- * How long work goes on before others get their turn, in milliseconds. Timers and answers are late by this and one step of the work at
- * most; leases, health checks and the 5 s of an admission request are far from it.
+ * How long work runs before it yields to the event loop, in milliseconds. Timers and responses are delayed by at most this plus
+ * one step of the work, which is negligible for leases, health checks and the 5 s admission timeout.
  */
 const sliceMs = 10;
 

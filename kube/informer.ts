@@ -25,7 +25,7 @@ export interface InformerOptions<T extends KubeObject, I extends string> {
 export interface Informer<T extends KubeObject, I extends string = string> extends CacheReader<T, I> {
   /** Starts to list and watch; ends when the signal is aborted. Called once. */
   start(signal: AbortSignal): void;
-  /** Resolves when a started informer has ended: nothing is open and no listener is called any more. */
+  /** Resolves when a started informer has stopped, after which no connection is open and no listener is called. */
   stopped(): Promise<void>;
   /** See {@link Cache.noteWrite}. */
   noteWrite(object: T, basis?: string): void;

@@ -22,7 +22,7 @@ export interface ClusterAccess extends Pick<HttpTransportOptions, "server" | "cr
 
 /** How to choose among the entries of kubeconfig files. */
 export interface KubeconfigChoice {
-  /** File to read, or several that are merged as those of `$KUBECONFIG` are. */
+  /** The file to read, or several files that are merged like the entries of `$KUBECONFIG`. */
   readonly file?: string | readonly string[] | undefined;
   /** Context to use; default the current one. */
   readonly context?: string | undefined;
@@ -157,7 +157,7 @@ async function pem({ file, fields }: Entry, field: string): Promise<string | und
   return path === undefined ? undefined : readFile(resolve(dirname(file), path), "utf8");
 }
 
-/** What a plug-in is told of the cluster with `provideClusterInfo`. */
+/** The cluster information that a plugin receives with `provideClusterInfo`. */
 async function clusterInfo(cluster: Entry): Promise<Fields> {
   const { extensions, "certificate-authority": _, "certificate-authority-data": __, ...known } = cluster.fields;
   const ca = await pem(cluster, "certificate-authority");

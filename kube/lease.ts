@@ -18,7 +18,7 @@ export interface LeaseOptions {
   readonly logger: Logger;
   /** How long others wait after the last renewal that they saw; default 15,000 ms, whole seconds. */
   readonly leaseDurationMs?: number;
-  /** How long a holder goes on without a successful renewal; default 10,000 ms. */
+  /** How long a leader continues without a successful renewal. Default: 10,000 ms. */
   readonly renewDeadlineMs?: number;
   /** Time between two tries; default 2,000 ms, spread up to 1.2 times. */
   readonly retryPeriodMs?: number;
@@ -31,16 +31,16 @@ export interface Leadership {
   /** Whether the lease is held now, by the clock: also right when a timer is late because the process was stopped. */
   held(): boolean;
   /**
-   * The client for everything that only the holder may do: its calls fail at once after a loss. At a shutdown they
-   * work until `lead` has ended, so that what was begun can be completed.
+   * The client for leader-only requests. Its calls fail immediately after the lease is lost. During a shutdown, they work until
+   * `lead` returns, so that work in progress can finish.
    */
   readonly client: Client;
 }
 
 export interface LeaseElection {
   /**
-   * Waits for the lease, calls `lead`, renews until `lead` ends, the lease is lost or `signal` is aborted; waits for
-   * `lead` to end and gives the lease back. Returns whether `lead` was called; to stand again, call it again.
+   * Waits for the lease, calls `lead`, and renews the lease until `lead` returns, the lease is lost or `signal` is aborted. It
+   * then waits for `lead` and releases the lease. Returns whether `lead` was called. Call it again to rejoin the election.
    */
   run(lead: (leadership: Leadership) => Promise<void>, signal: AbortSignal): Promise<boolean>;
   /** Who holds the lease, as far as this process has seen. */
@@ -97,8 +97,9 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
   }
 
   /**
-   * Tries once to take or renew the lease; returns when the successful request was sent, undefined when it is not to
-   * be had now. A holder does not take back what it no longer has: somebody may have held it in between.
+   * Tries once to acquire or renew the lease. Returns the time at which the successful request was sent, or undefined if the
+   * lease is unavailable. A leader does not reacquire a lease that it has lost, because another process may have held it in
+   * between.
    */
   async function tryOnce(signal: AbortSignal, holding: boolean): Promise<number | "lost" | undefined> {
     // A renewal writes on what it wrote last; anything else looks first.

@@ -8,7 +8,7 @@ export type Outcome =
   | { readonly kind: "after"; readonly ms: number; readonly why: string }
   /** Try again with growing back-off; counted. `withinMs`: something else is due then, however far the back-off has grown. */
   | { readonly kind: "retry"; readonly error: Error; readonly withinMs?: number }
-  /** Will not get better by itself: recorded, not retried until an event comes. */
+  /** A permanent failure. It is recorded, and not retried until the next event. */
   | { readonly kind: "fatal"; readonly reason: Reason; readonly message: string };
 
 /** Nothing to wait for. */

@@ -9,7 +9,7 @@ export const busyBytes = 8 * 1024;
 export interface PiecesSource {
   pause(): void;
   resume(): void;
-  /** Nobody reads any more. */
+  /** Called when the reader has stopped reading. */
   close(): void;
 }
 

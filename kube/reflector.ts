@@ -10,13 +10,10 @@ export interface ReflectorStore<T extends KubeObject> {
   beginList(): number;
   /** An object of a list. */
   upsertListed(object: T): void;
-  /** The list is complete; objects with other keys are gone. */
+  /** The list is complete, so objects with other keys no longer exist. */
   listed(keys: ReadonlySet<string>, begun: number): void;
   upsert(object: T): void;
-  /**
-   * The object was deleted, or, when the reflector has selectors, only stopped matching them. Whoever must know which
-   * reads it live.
-   */
+  /** The object was deleted or, if the reflector has selectors, stopped matching them. Only a live read can distinguish the two. */
   remove(object: T): void;
 }
 
@@ -82,7 +79,7 @@ export class Reflector<T extends KubeObject> {
     return { ...this.#stats };
   }
 
-  /** Runs until the signal is aborted; then nothing is open any more and the store is not touched again. */
+  /** Runs until the signal is aborted. After that, no connection is open and the store is not modified. */
   async run(signal: AbortSignal): Promise<void> {
     if (this.#running) throw new Error(`the reflector for ${this.#what} is already running`);
     this.#running = true;
@@ -247,7 +244,7 @@ export class Reflector<T extends KubeObject> {
     this.#version = version;
   }
 
-  /** The store is not ours: what it throws is reported and must not stop the flow of events. */
+  /** The store belongs to the caller, so its errors are logged and must not stop the flow of events. */
   #guard(where: string, object: T, act: () => void): void {
     try {
       act();

@@ -1,4 +1,4 @@
-/** Marks at the begin of a text that say how it is encoded; PowerShell writes UTF-16 with one, and YAML wants it to be read. */
+/** Byte order marks, which identify a file's encoding. PowerShell writes UTF-16 with a mark, and YAML requires support for it. */
 const marks: readonly (readonly [encoding: string, bytes: readonly number[]])[] = [
   // It begins like UTF-16, and no decoder knows it.
   ["utf-32le", [0xff, 0xfe, 0, 0]],

@@ -151,7 +151,7 @@ export function failure(code: number, reason: string, message: string, details?:
 }
 
 export interface TlsMaterial {
-  /** PEM of the authorities that are trusted; default those of Node. */
+  /** The CA certificates to trust, in PEM format. Default: the CAs that Node.js trusts. */
   readonly ca?: string | undefined;
   /** PEM of our certificate and its key. */
   readonly cert?: string | undefined;

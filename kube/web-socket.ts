@@ -25,7 +25,7 @@ export interface SocketTarget {
   readonly what: string;
   /** Wall clock in milliseconds. */
   readonly now: () => number;
-  /** Called when the socket is closed, whoever closed it. */
+  /** Called when either side closes the socket. */
   readonly onClose: () => void;
 }
 

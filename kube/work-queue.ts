@@ -39,7 +39,7 @@ interface Item {
   priority: number;
   /** Monotonic time before which the key is not handed out. */
   due: number;
-  /** Order among equals; a new position in a heap gets a new one, so old positions are told apart. */
+  /** Breaks ties. Each new position in a heap gets a new value, which identifies stale positions. */
   order: number;
   state: "delayed" | "ready" | "dirty";
 }

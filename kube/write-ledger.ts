@@ -184,7 +184,7 @@ export class WriteLedger<T extends KubeObject> {
     this.#pending.delete(key);
   }
 
-  /** What was held back has turned out to be older than a write of ours. */
+  /** Drops a held-back version that turned out to be older than a local write. */
   #drop(pending: Pending<T>): void {
     pending.cancel?.();
     pending.cancel = undefined;

@@ -17,7 +17,7 @@ export class YamlNestingError extends Error {
 
 const blank: ReadonlySet<string> = new Set(["space", "newline", "comment"]);
 
-/** Says of a text how deep it is while it reads it, and not when the stack has ended. */
+/** A parser that checks the nesting depth while it reads, before the stack can overflow. */
 class ShallowParser extends Parser {
   #strays = 0;
   #firstStray: number | undefined;

@@ -43,9 +43,9 @@ export interface ClusterOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** TTL of the workspace of a job that is over, in seconds; default one hour: long enough to look at the files. */
+  /** The TTL of a finished job's workspace, in seconds. The default is one hour, which leaves time to inspect the files. */
   readonly jobWorkspaceTtlSeconds?: number;
-  /** Is told of every request to the API server and its answer; for diagnosis and recordings. */
+  /** Called with every API request and its response, for diagnostics and recordings. */
   readonly onExchange?: OnExchange;
 }
 

@@ -47,7 +47,7 @@ export async function startLocalGateway(deps: {
   return server;
 }
 
-/** At its port of before if that is free: programs that know the address go on after a restart. */
+/** Starts on the previous port if it is free, so that clients keep working after a restart. */
 async function startWhereItWas(
   url: string | undefined,
   start: (port: number) => Promise<GatewayServer>,

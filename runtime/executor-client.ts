@@ -37,7 +37,7 @@ export interface InputRequest extends ExecutionId {
 
 /** What to start. With `script` the command is interpreter + script + args; without it `args` is the whole command. */
 export interface ExecuteRequest extends ExecutionId {
-  /** Boot id read before the claim; an executor that booted since refuses with {@link BootIdChangedError}. */
+  /** The boot id that was read before the claim. An executor that has restarted since throws {@link BootIdChangedError}. */
   readonly bootId: string;
   /** Absolute path; must exist. */
   readonly workingDir: string;
@@ -46,7 +46,7 @@ export interface ExecuteRequest extends ExecutionId {
   /** Command prefix for the script, in place of the executor's own interpreter. */
   readonly interpreter?: readonly string[];
   readonly args: readonly string[];
-  /** The user's variables; they win over those of the container. */
+  /** The user's variables, which override the container's variables. */
   readonly env: Readonly<Record<string, string>>;
   /**
    * Variables of the platform; they win over `env`. `KRUNTIME_RUN_UID` and `KRUNTIME_ATTEMPT` need not be here: the
@@ -59,7 +59,7 @@ export interface ExecuteRequest extends ExecutionId {
   readonly terminal?: TerminalSize;
   /** What the program leaves behind lives on until {@link ExecutorClient.cancel} comes with this name as its `runUid`. */
   readonly backgroundOwner?: string;
-  /** Directories, with colons between them, that come before those of PATH. */
+  /** Colon-separated directories to prepend to PATH. */
   readonly pathPrefix?: string;
 }
 
@@ -81,9 +81,9 @@ export interface ExecutionExit {
   readonly cause: ExitCause;
   /** 0 to 255; absent when a signal ended the process. */
   readonly exitCode?: number;
-  /** For example `SIGKILL`; absent when the process exited by itself. */
+  /** For example `SIGKILL`. Absent if the process exited normally. */
   readonly signal?: string;
-  /** It was killed for the memory that it took, as far as the executor can tell. */
+  /** Whether the process was killed for its memory use, as far as the executor can detect. */
   readonly outOfMemory: boolean;
   /** Processes that outlived the main process and were killed before the end was reported. */
   readonly leftoverProcesses: number;
@@ -114,7 +114,7 @@ export interface ExecutionSummary extends ExecutionId {
   readonly startTime: number;
   /** Sequence number of the newest event; 0 before the first. */
   readonly lastSeq: number;
-  /** Present once the execution is over (its `exited` event exists). */
+  /** Present once the execution has ended, which means that its `exited` event exists. */
   readonly exit?: ExecutionExit;
   /** Present with `exit`; milliseconds since the epoch. */
   readonly exitTime?: number;
@@ -124,7 +124,7 @@ export interface ExecutorHealth {
   /** False: take no new work; the Pod is not ready. */
   readonly healthy: boolean;
   readonly message: string;
-  /** Random for each start of the executor process. All executions of an earlier boot are gone, processes included. */
+  /** Random for each start of the executor process. All executions and processes of an earlier boot are lost. */
   readonly bootId: string;
   /** When the executor started; milliseconds since the epoch. */
   readonly bootTime: number;
@@ -162,14 +162,14 @@ export interface ExecutorClient {
   execute(request: ExecuteRequest): Promise<{ readonly alreadyRunning: boolean }>;
 
   /**
-   * Delivers the events from `fromSeq` on (0 or 1: all that are retained), one at a time and in order, and resolves after
-   * `onEvent` has taken the `exited` event, or when `signal` is aborted (no error then). `hasNext` tells that another event
-   * follows at once.
+   * Delivers the events from `fromSeq` onward (0 or 1 for all retained events), one at a time and in order. It resolves after
+   * `onEvent` has taken the `exited` event, or without an error when `signal` is aborted. `hasNext` indicates that another
+   * event follows immediately.
    *
-   * An event counts as taken when the promise of `onEvent` resolves; where `taken` is given, when that names it or a later
-   * one. Taken output may be dropped by the executor. Output that is not taken is never dropped: beyond a bound the program is
-   * paused. After a reconnect events that were taken may come again unless `fromSeq` says otherwise; a gap never occurs. An
-   * error of `onEvent` ends the watch and is passed on.
+   * An event counts as taken when the promise of `onEvent` resolves or, if `taken` is given, when that names the event or a
+   * later one. The executor may drop output that was taken. It never drops other output, and pauses the program at a limit
+   * instead. After a reconnect, taken events may be repeated unless `fromSeq` excludes them, but there is never a gap. An error
+   * from `onEvent` ends the watch and is rethrown.
    *
    * @throws {ExecutionNotFoundError} the executor does not know the execution.
    */
@@ -191,10 +191,10 @@ export interface ExecutorClient {
   list(): Promise<readonly ExecutionSummary[]>;
 
   /**
-   * SIGTERM to all processes of the execution, after `graceMs` SIGKILL; resolves when all of them are gone (those that left
-   * the process group included) and the `exited` event is recorded, which needs no reader. On an execution that is over or
-   * unknown it only makes sure that no process is left and that the attempt never starts later. Calling again with less grace
-   * shortens the wait. `cause` (default `cancelled`) comes back in the `exited` event; the first one given counts.
+   * Sends SIGTERM to all processes of the execution, and SIGKILL after `graceMs`. It resolves when all of them have exited,
+   * including any that left the process group, and the `exited` event is recorded, which needs no reader. For a finished or
+   * unknown execution, it only ensures that no process is left and that the attempt never starts later. Calling it again with a
+   * shorter grace period shortens the wait. The first `cause` (default `cancelled`) is reported in the `exited` event.
    */
   cancel(id: ExecutionId, graceMs: number, cause?: KillCause): Promise<void>;
 

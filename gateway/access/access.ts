@@ -22,7 +22,7 @@ export type RunVerb = keyof typeof permissions;
 
 /** So long a yes holds, in milliseconds: a right that was taken away is forgotten within seconds. */
 const yesMs = 5000;
-/** A no holds shorter, because somebody may be busy to give the right. */
+/** A denial is cached more briefly, because an administrator may be about to grant the permission. */
 const noMs = 1000;
 const maxEntries = 4096;
 /** Anyone can make up tokens. Their reviews must not crowd out the reviews for users whose tokens were accepted before. */

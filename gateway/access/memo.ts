@@ -12,8 +12,8 @@ export class Memo<T> {
   }
 
   /**
-   * @param ttlMs how long an answer holds, in milliseconds; one that is not to be remembered has 0
-   * @param ask is called when nothing is known; an error is told to all who wait, and is not remembered
+   * @param ttlMs how long to cache a result, in milliseconds; 0 disables caching for that result
+   * @param ask called on a cache miss; its error goes to all waiting callers, and is not cached
    */
   get(key: string, ttlMs: (answer: T) => number, ask: () => Promise<T>): Promise<T> {
     const now = this.#clock.monotonic();

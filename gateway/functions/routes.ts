@@ -18,7 +18,7 @@ interface Named {
   Params: { readonly namespace: string; readonly name: string; readonly "*"?: string };
 }
 
-/** What belongs to a connection, and what is ours alone: the token never comes near user code. */
+/** Hop-by-hop and internal headers. The token must never reach user code. */
 const withheld = new Set([
   "authorization",
   "proxy-authorization",

@@ -12,7 +12,7 @@ export interface ExecCredential {
   readonly key?: string | undefined;
 }
 
-/** How long a plug-in may take, in milliseconds: it may wait for somebody who logs in with a browser. */
+/** The timeout for a plugin, in milliseconds. A plugin may wait for the user to log in with a browser. */
 const pluginTimeoutMs = 10 * 60_000;
 
 /** What a plug-in prints is a token and a certificate; more than this is something else. */

@@ -1,7 +1,7 @@
 import { isObject } from "#kube/json.ts";
 import { type Fields, text } from "./merge.ts";
 
-/** Characters that may stand in the name of a header (RFC 9110, token), but for `%`, which begins an escape. */
+/** The characters allowed in a header name (RFC 9110, token), except `%`, which starts an escape. */
 const plain = /[!#$&'*+.^_`|~0-9A-Za-z-]/;
 
 /** Headers for `as`, `as-uid`, `as-groups` and `as-user-extra` of a user. */

@@ -80,7 +80,7 @@ export class RoughServer {
     for (const { response } of this.#watches) (response.socket as Socket).resetAndDestroy();
   }
 
-  /** The orderly end, as when the server's timeout is over. */
+  /** Ends the watches cleanly, as the server does at their timeout. */
   endWatches(): void {
     for (const { response } of this.#watches) response.end();
   }
@@ -90,7 +90,7 @@ export class RoughServer {
       await new Promise<void>((resolve) => response.write(text, () => resolve()));
   }
 
-  /** No bytes any more, no end: what a broken network or a stopped server looks like. */
+  /** Stops sending without closing the watches, like a broken network or a frozen server. */
   silenceWatches(): void {
     for (const watch of this.#watches) watch.silent = true;
   }

@@ -1,4 +1,7 @@
-/** Where an agent is reached for what belongs to no Run of its own: a Lease with the name of its Pod, which goes with the Pod. */
+/**
+ * Publishes an agent's address for requests that are not tied to a Run, in a Lease that has the Pod's name and is deleted with
+ * the Pod.
+ */
 import type { RunEndpoint } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
 import { leases } from "#kube/builtin.ts";

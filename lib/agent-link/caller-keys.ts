@@ -12,7 +12,7 @@ export interface KeysDeps {
   readonly installation: Installation;
 }
 
-/** An entry is renewed when half of this is over, so clocks may differ by hours. Its key ends with its process. */
+/** An entry is renewed after half of this time, so clocks may differ by hours. Its key exists only as long as its process. */
 const validMs = 86_400_000;
 /** Strangers make an agent ask the API server at most this often, milliseconds. */
 const askAgainMs = 1000;

@@ -12,7 +12,7 @@ import { publishKey } from "./caller-keys.ts";
 import type { AgentLink, CallerName, Installation } from "./port.ts";
 
 const connectMs = 5000;
-/** So often a replica looks whether its key is still told, and so soon again after a failure; milliseconds. */
+/** How often a replica checks that its key is still published, and how soon it retries after a failure, in milliseconds. */
 const lookMs = 60_000;
 const retryMs = 2000;
 
@@ -41,7 +41,7 @@ export interface TlsLinkDeps {
   readonly caller: CallerName;
   /** Name of this Pod. */
   readonly replica: string;
-  /** The only port that is ever connected to, whatever a status says; default that of agents. */
+  /** The only port to connect to, regardless of any status. Default: the agent port. */
   readonly port?: number;
   readonly signal: AbortSignal;
 }

@@ -1,7 +1,7 @@
 /**
- * How the run-extension-api and the gateway reach the agents of Runtime Pods: by mutual TLS without an authority. Each process makes
- * its own key, and publishes its certificate in an object that an admission policy protects (machines/endpoint-policies.ts). So no Secret crosses a namespace, and
- * it works the same with every source of the chart's other certificates.
+ * The run-extension-api and the gateway connect to agents by mutual TLS without a CA. Each process generates its own key, and
+ * publishes its certificate in an object that an admission policy protects (machines/endpoint-policies.ts). No Secret crosses a
+ * namespace, and this works regardless of where the Helm chart's other certificates come from.
  */
 import type { Duplex } from "node:stream";
 import type { Run, RunEndpoint } from "#api/kinds/run.ts";
@@ -21,7 +21,7 @@ export interface AgentPod {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
-  /** As a Run of the Pod tells it; default: as the Lease of the Pod does. */
+  /** The endpoint from the status of a Run on the Pod. Default: the endpoint in the Pod's Lease. */
   readonly endpoint?: RunEndpoint;
   /** `status.podIP` of the Pod. If it is set, it replaces the host of the endpoint. */
   readonly ip?: string | undefined;

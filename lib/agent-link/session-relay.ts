@@ -69,7 +69,7 @@ export class SessionRelay {
     agent.pipe(caller).pipe(agent);
   }
 
-  /** Ends all connections; their clients go on over new ones. */
+  /** Closes all connections. Their clients reconnect and resume. */
   close(): void {
     for (const end of this.#open) end();
   }

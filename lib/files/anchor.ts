@@ -1,6 +1,6 @@
 /**
- * Directories held open, so that names are looked up below the directory that was checked and not below whatever stands at
- * its path by then. Node has no openat(2); on Linux `/proc/self/fd/N/name` is the same thing. Adapter: touches the system.
+ * Holds directories open, so that names are resolved in the directory that was checked, even if its path is replaced later.
+ * Node.js has no openat(2), but on Linux `/proc/self/fd/N/name` is equivalent. Adapter: touches the system.
  */
 import { closeSync, constants, openSync, readSync } from "node:fs";
 import { lstat, realpath } from "node:fs/promises";
@@ -72,7 +72,7 @@ export async function mountOf(handle: Handle): Promise<string> {
 export const mountNumberOf = (fd: number): string | undefined =>
   linux ? /^mnt_id:\s*(\d+)$/m.exec(beginningOf(`/proc/self/fdinfo/${fd}`))?.[1] : undefined;
 
-/** Room for the first three lines, which are position, flags and mount (proc_pid_fdinfo(5)). */
+/** A buffer for the first three lines: position, flags and mount (proc_pid_fdinfo(5)). */
 const beginning = Buffer.alloc(256);
 
 function beginningOf(path: string): string {

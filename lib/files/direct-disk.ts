@@ -8,7 +8,7 @@ import { setImmediate } from "node:timers/promises";
 import { promisify } from "node:util";
 import { type Disk, type Handle, pooledDisk } from "./disk.ts";
 
-/** ext4, XFS, Btrfs, tmpfs and overlayfs, by statfs(2). Not NFS, CephFS or FUSE, where each call waits for somebody else. */
+/** ext4, XFS, Btrfs, tmpfs and overlayfs, by statfs(2). NFS, CephFS and FUSE are excluded, because each call waits for a server. */
 const localTypes: ReadonlySet<number> = new Set([0xef53, 0x58465342, 0x9123683e, 0x01021994, 0x794c7630]);
 
 /** The quickest calls that are safe on the volume of a directory. */
@@ -42,7 +42,7 @@ const pooled = {
 };
 
 class DirectHandle implements Handle {
-  /** -1 once it is closed: its number may be that of another file by then. */
+  /** -1 after closing, because the descriptor may then be reused for another file. */
   fd: number;
   #underWay: Promise<unknown> | undefined;
 

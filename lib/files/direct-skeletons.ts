@@ -1,4 +1,4 @@
-/** {@link Skeletons} on a disk of a Linux node, in one go on the thread that asks. Adapter: touches the system. */
+/** {@link Skeletons} on a Linux node's disk, using synchronous calls. Adapter: touches the system. */
 import fs from "node:fs";
 import { mountNumberOf, O_PATH } from "#files/anchor.ts";
 import { splitLeaf } from "#files/below.ts";
@@ -9,7 +9,10 @@ const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_WRONLY } = fs.constants;
 
 /** @param realRoot `root` with its links resolved */
 export function directSkeletons(root: string, realRoot: string): Skeletons {
-  /** Holds the directory above `path` as `anchor` does. What went wrong is not told: the plain way will meet it too. */
+  /**
+   * Holds the parent directory of `path` open, as `anchor` does. Errors are not reported, because the fallback will hit them
+   * too.
+   */
   function below(path: string, use: (at: string, above: number) => boolean): boolean {
     try {
       const { parent, leaf } = splitLeaf(root, path);

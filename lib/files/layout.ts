@@ -5,9 +5,12 @@ import { reservedDirectory } from "#api/paths.ts";
 export interface WorkspaceLayout {
   /** The workspace directory: working directory of its Runs. */
   readonly directory: string;
-  /** Everything of ours for it; beside it, so that a checkout, `git status` and `git clean` find nothing but the user's files. */
+  /**
+   * The agent's files for this directory. They are kept next to it, so that a checkout, `git status` and `git clean` see only
+   * the user's files.
+   */
   readonly reserved: string;
-  /** `.kruntimes` inside it, where releases up to 0.1 had everything of ours. */
+  /** `.kruntimes` inside the directory, where releases up to 0.1 kept the agent's files. */
   readonly former: string;
   /** Holds the UID of the PersistentWorkspace that the content belongs to. */
   readonly uidMarker: string;
@@ -28,9 +31,9 @@ export interface RunLayout {
   readonly workspace?: WorkspaceLayout;
   /** Current directory of the process. */
   readonly workingDirectory: string;
-  /** Everything of ours for all attempts of this Run. */
+  /** The agent's files for all attempts of this Run. */
   readonly runDirectory: string;
-  /** Everything of ours for this attempt. */
+  /** The agent's files for this attempt. */
   readonly attemptDirectory: string;
   /** Scripts, and clones where the working directory is a workspace. */
   readonly source: string;

@@ -4,7 +4,7 @@
  * (links, devices, pipes) can lead the agent elsewhere. `system-files.ts` is the real one, `memory-files.ts` the simulated.
  */
 export interface Files {
-  /** Absolute path of the directory that everything lies below. It is made by whoever starts the agent. */
+  /** The absolute path of the directory that contains all files. The process that starts the agent creates it. */
   readonly root: string;
   /** `root` with its links resolved. This is the path that `pwd` prints for it. */
   readonly realRoot: string;
@@ -29,7 +29,7 @@ export interface Files {
   openDirectory(path: string, maxEntries: number): Promise<OpenedDirectory>;
   /** Makes a directory and those above it (mode 0755 for them). An existing directory is left as it is. */
   makeDirectory(path: string, mode?: number): Promise<void>;
-  /** Content of a regular file, at most `maxBytes` of it (a longer file is cut, not refused). */
+  /** Reads up to `maxBytes` of a regular file. A longer file is truncated, not rejected. */
   readFile(path: string, maxBytes: number): Promise<Uint8Array>;
   /** Writes a regular file as a whole: a reader sees the old or the new content, never a mixture. Default mode 0644. */
   writeFile(path: string, content: Uint8Array, mode?: number): Promise<void>;
@@ -111,7 +111,7 @@ export interface OpenedFile {
 
 export interface FileWriter {
   write(chunk: Uint8Array): Promise<void>;
-  /** Says when it was last changed, milliseconds since the epoch; a write after that changes it again. */
+  /** Sets the modification time, in milliseconds since the epoch. A later write changes it again. */
   setModifiedAt(time: number): Promise<void>;
   /** Makes the content durable. */
   sync(): Promise<void>;

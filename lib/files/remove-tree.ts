@@ -1,4 +1,4 @@
-/** Removal of a tree that somebody else filled. Adapter: touches the system. */
+/** Removes a directory tree with untrusted contents. Adapter: touches the system. */
 import { constants } from "node:fs";
 import { handlePath, mountOf, openDirectory, openInode } from "#files/anchor.ts";
 import { errnoOf } from "#files/errno.ts";
@@ -6,8 +6,8 @@ import { FilesError } from "#files/port.ts";
 import type { Disk, Handle } from "./disk.ts";
 
 /**
- * One directory is open for each level, so a tree made thousands of levels deep would use up all descriptors: what lies
- * deeper than this is first moved up beside the top.
+ * One directory is open per level, so a tree with thousands of levels would exhaust the file descriptors. Anything deeper than
+ * this limit is first moved up next to the top directory.
  */
 const maxOpenLevels = 64;
 /** A process that still writes can put new entries in while we remove; after this many rounds that is an error. */

@@ -296,8 +296,8 @@ export class SystemFiles implements Files {
   }
 
   /**
-   * Calls `use` with a path by which names are looked up in this very directory, whatever stands at its place meanwhile: for an
-   * adapter that fills it.
+   * Calls `use` with a path that keeps resolving to this directory even if the directory is replaced. It is meant for adapters
+   * that fill the directory.
    */
   hold<T>(directory: string, use: (held: string) => Promise<T>): Promise<T> {
     segmentsBelow(this.root, directory); // throws when it is not below the root

@@ -10,10 +10,10 @@ export interface WorkspaceOwner {
   /** UID of the PersistentWorkspace. */
   readonly uid: string;
   /**
-   * Whether a Run has been prepared in it before; asked only when the directory does not carry our marker. Then missing
-   * files are a loss; otherwise a directory without our marker is a leftover of somebody else.
+   * Whether a Run has been prepared in the workspace before. It is called only if the directory lacks this workspace's marker.
+   * If it returns true, the files are lost. Otherwise, an unmarked directory is a leftover of another workspace.
    *
-   * @param isThere whether something is at the place of the directory
+   * @param isThere whether anything exists at the directory's path
    */
   used(isThere: boolean): Promise<boolean>;
 }

@@ -19,7 +19,7 @@ export class ByteBudget {
     return this.#taken;
   }
 
-  /** The room of one request. */
+  /** Opens the share of one request. */
   open(): BodyShare {
     let held = 0;
     return {
@@ -39,7 +39,7 @@ export class ByteBudget {
 }
 
 export interface BodyShare {
-  /** Whether there was room for so many bytes more. */
+  /** Reserves more bytes, and returns whether the budget allowed it. */
   grow(bytes: number): boolean;
   /** To be called when the request is answered or gone; calling it again does nothing. */
   free(): void;

@@ -8,7 +8,7 @@ import type { KeyPair } from "./http-server.ts";
 export interface CertificateFiles {
   readonly cert: string;
   readonly key: string;
-  /** The authority of the callers' certificates; without it whoever can connect is answered. */
+  /** The CA for client certificates. Without it, any client that can connect is served. */
   readonly clientCa?: string;
 }
 

@@ -12,7 +12,7 @@ import { probeRoutes } from "./probes.ts";
 
 /** What a component works with while it may act. */
 export interface Work {
-  /** Its calls fail at once when the right to act has ended. */
+  /** A client whose calls fail immediately once leadership is lost. */
   readonly client: Client;
   readonly recorder: Recorder;
   readonly clock: Clock;

@@ -23,8 +23,8 @@ export class ConnectionLimiter {
   }
 
   /**
-   * @param user undefined where there is only one
-   * @returns gives the seat back; calling it again does nothing.
+   * @param user undefined if there is only one user
+   * @returns a function that releases the slot; calling it again does nothing
    */
   take(user: string | undefined): Cancel {
     if (this.#taken >= this.#limit)

@@ -14,7 +14,7 @@ export interface HttpRequest {
   readonly path: string;
   /** UTF-8; empty for GET. */
   readonly body: string;
-  /** Aborted when the client is gone. */
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
 }
 
@@ -41,9 +41,12 @@ export interface ServeOptions {
   readonly tls?: KeyPair;
   /** Largest body of a request in bytes; default 0, no body. */
   readonly maxBodyBytes?: number;
-  /** Room for the bodies of all requests under way in bytes; default twice the largest. Who finds none gets a 503. */
+  /** The budget for all request bodies in progress, in bytes. Default: twice the largest body. Requests beyond it get a 503. */
   readonly bodyRoomBytes?: number;
-  /** Connections at a time; default 200. Those without a complete request in progress are closed to make room. */
+  /**
+   * The maximum number of connections. Default: 200. At the limit, connections without a complete request in progress are
+   * closed.
+   */
   readonly connections?: number;
 }
 

@@ -1,4 +1,4 @@
-/** What all our servers do between their start and their end, whoever answers the requests. */
+/** The startup and shutdown logic that all kruntimes servers share. */
 import { randomBytes } from "node:crypto";
 import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -51,8 +51,8 @@ export interface KeyPair {
   readonly cert: string;
   readonly key: string;
   /**
-   * PEM of the authority of the callers' certificates. With one, nobody without such a certificate is answered; whether callers need
-   * one is settled when serving begins.
+   * The CA for client certificates, in PEM format. If it is set, clients without such a certificate are rejected. Whether a
+   * certificate is required is fixed when the server starts.
    */
   readonly clientCa?: string;
 }

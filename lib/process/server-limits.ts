@@ -15,7 +15,7 @@ export const patience = {
   connectionsCheckingInterval: 5_000,
 } as const satisfies ServerOptions & TlsOptions;
 
-/** After so long the loss of connections is told again, in milliseconds. */
+/** The minimum interval between warnings about dropped connections, in milliseconds. */
 const warningIntervalMs = 60_000;
 
 /**

@@ -4,16 +4,15 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 export interface ArtifactStore {
   readonly driver: ArtifactRef["driver"];
   /**
-   * Stores the bytes under the Run and the name; an artifact of that name is replaced at once or not at all. More than
-   * `maxBytes` is an {@link ArtifactInvalidError}. An error of the source passes through unchanged. The source must not
-   * change a chunk that it has given.
+   * Stores an artifact under its Run and name, atomically replacing any existing artifact. Exceeding `maxBytes` is an {@link
+   * ArtifactInvalidError}. Errors from the source pass through unchanged. The source must not modify a chunk after yielding it.
    */
   put(target: ArtifactTarget, bytes: AsyncIterable<Uint8Array>, options: PutOptions): Promise<StoredArtifact>;
   /** Opens what a reference points to, after the reference was found to be of this store, cluster and namespace. */
   open(ref: ArtifactLocator): Promise<OpenedArtifact>;
   /** Size of what a reference points to, or `undefined` when it is not there. */
   stat(ref: ArtifactLocator): Promise<{ readonly sizeBytes: number } | undefined>;
-  /** The Runs of this cluster and namespace that have anything stored; also those of nobody that have nothing but a place. */
+  /** Lists the Runs of this cluster and namespace that have stored anything, and unowned Runs that have only an empty directory. */
   list(): AsyncIterable<StoredRun>;
   /** Removes everything of one Run of this cluster and namespace. Nothing there is not an error. */
   delete(runUid: string): Promise<void>;

@@ -16,17 +16,17 @@ export interface AdmissionRequest {
   /** Undefined for CREATE. */
   readonly oldObject: StoredObject | undefined;
   readonly userInfo: UserInfo | undefined;
-  /** Tells the requester something all the same; one line. */
+  /** Returns a one-line warning to the requester. */
   warn(text: string): void;
 }
 
 /** Why a request is rejected. */
 export interface Violation {
-  /** Says what is wrong and what to write instead. */
+  /** Explains what is wrong and how to fix it. */
   readonly message: string;
   /** Path of the field to blame, e.g. `spec.mode.session`. */
   readonly field?: string;
-  /** What stands in the field, for the message. */
+  /** The value of the field, for the message. */
   readonly value?: unknown;
   /** 422 (default) for a bad object, 403 for a request that this user may not make, 503 when that is not known at the moment. */
   readonly code?: 403 | 422 | 503;

@@ -8,7 +8,7 @@ import type { WatchHub } from "./watch-hub.ts";
 /** What every verb works with. */
 export interface Context {
   readonly registry: Registry;
-  /** For reading; writes go through {@link put} and {@link remove}, which tell everybody. */
+  /** For reading only. Writes use {@link put} and {@link remove}, which notify watchers. */
   readonly storage: Storage;
   readonly hub: WatchHub;
   readonly clock: Clock;

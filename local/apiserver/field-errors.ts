@@ -20,7 +20,7 @@ export interface FieldError {
   readonly type: FieldErrorType;
   /** e.g. `spec.jobs[build].steps[0].name`; `<nil>` where no field is to blame. */
   readonly field: string;
-  /** First half of a sentence: what was given and why it is refused, e.g. `Invalid value: "x": must be short`. */
+  /** The value and why it is rejected, for example `Invalid value: "x": must be short`. */
   readonly body: string;
 }
 

@@ -192,7 +192,7 @@ function dropFinalizer(context: Context, kind: Kind, object: StoredObject, final
   });
 }
 
-/** Stores an object with other references or finalizers; removes it when nothing holds it any more. */
+/** Stores an object with updated references or finalizers, or removes it if nothing blocks its deletion. */
 function rewrite(
   context: Context,
   kind: Kind,

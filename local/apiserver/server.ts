@@ -32,7 +32,7 @@ import { createWatchHub } from "./watch-hub.ts";
 
 /** What a server is made of. */
 export interface ApiServerOptions {
-  /** apiextensions.k8s.io/v1 objects; a fault in one of them refuses the start. */
+  /** apiextensions.k8s.io/v1 objects. An invalid CRD prevents the server from starting. */
   readonly crds: readonly CustomResourceDefinition[];
   /** Asked about every write after schema validation. */
   readonly admission?: readonly AdmissionRule[];
@@ -48,7 +48,7 @@ export interface ApiServerOptions {
 
 /** A running server. */
 export interface ApiServer extends ApiHandler {
-  /** The same server, with requests made in somebody's name (seen by admission and fault hooks). */
+  /** Returns a handler that makes requests as a user, whom admission and fault hooks can see. */
   as(user: UserInfo): ApiHandler;
   /** Like `handle`, with status code and warnings for a transport that has a place for them. */
   execute(request: ApiRequest, user?: UserInfo): Promise<Answer>;

@@ -78,10 +78,7 @@ export interface Kind {
   unknownField(label: string): string;
   /** Which rule names follow. */
   readonly nameRule: NameRule;
-  /**
-   * Turns a decoded body of this version into the stored form: prunes and defaults. Adds what `Strict` would refuse to
-   * `unknown`.
-   */
+  /** Converts a decoded body of this version to the stored form, by pruning and defaulting. Adds unknown fields to `unknown`. */
   admit(draft: Draft, unknown: string[]): Draft;
   /** Turns the stored form into this version; the identity where absent. */
   encode?(object: StoredObject): StoredObject;

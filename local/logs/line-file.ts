@@ -62,7 +62,7 @@ export class FileLog {
     return String(start);
   }
 
-  /** When the oldest line that is kept was printed, in milliseconds since the epoch; undefined for one that does not say. */
+  /** Returns the time of the oldest retained line, in milliseconds since the epoch, or undefined if the line has no time. */
   async beginsMs(): Promise<number | undefined> {
     const start = this.#start();
     const bytes = await this.#read(start, Math.min(start + window, this.#size()));
@@ -100,8 +100,9 @@ export class FileLog {
   }
 
   /**
-   * The lines from a place (default: from the oldest) to the end there is now; where the place is not kept any more, those that are.
-   * @throws PositionLostError where no line begins
+   * Yields the lines from a position (by default, the oldest line) to the current end. If the position is no longer retained,
+   * it starts at the oldest line.
+   * @throws PositionLostError if the position is not the start of a line
    */
   async *forwards(prefix: Buffer, from: Position | undefined): AsyncGenerator<LogBatch> {
     const start = this.#start();

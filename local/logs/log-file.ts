@@ -2,7 +2,7 @@ import { closeSync, fstatSync, openSync, read, readSync, statSync } from "node:f
 import { exists, logSegments } from "../node/log-segments.ts";
 import type { LogFile, LogFiles } from "./line-file.ts";
 
-/** Up to this many bytes are read at once on the spot: the end of a log was written a moment ago and is in memory. */
+/** Reads up to this size are synchronous, because the end of a log was just written and is still in memory. */
 const directBytes = 64 * 1024;
 
 /** Logs in files of this machine, for reading. What was open stays readable when it is removed. */
@@ -12,7 +12,10 @@ export const systemLogFiles: LogFiles = {
   pipesDrained: () => new Promise((resolve) => setImmediate(() => setImmediate(resolve))),
 };
 
-/** One log; its files are opened as it goes on to them. The process that writes is this one, so nothing changes within a call. */
+/**
+ * One log, whose files are opened as the reader reaches them. This process is also the writer, so nothing changes during a
+ * call.
+ */
 class SystemLogFile implements LogFile {
   readonly #path: string;
   #segments: Segment[] = [];
@@ -53,7 +56,7 @@ class SystemLogFile implements LogFile {
     this.#segments = [];
   }
 
-  /** The files that the node keeps now; when the Pod is gone, those that were open. */
+  /** Returns the files that the node currently retains. After the Pod is deleted, it returns the files that were open. */
   #goOn(): readonly Segment[] {
     if (this.#closed) throw new Error("the log file is closed");
     const growing = statSync(this.#path, { throwIfNoEntry: false })?.ino;

@@ -22,7 +22,7 @@ interface Options {
   readonly follow: boolean;
   readonly timestamps: boolean;
   readonly tailLines: number;
-  /** Milliseconds since the epoch; lines without a time of their own count as those before them. */
+  /** Milliseconds since the epoch. A line without a time has the time of the preceding line. */
   readonly sinceMs: number;
   readonly limitBytes: number;
 }

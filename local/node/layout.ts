@@ -7,9 +7,9 @@ export interface NodeLayout {
   readonly pods: string;
   /** Everything of one Pod. */
   podDirectory(podUid: string): string;
-  /** Directory that stands for a volume that lives as long as its Pod. */
+  /** The directory that represents a volume with the lifetime of its Pod. */
   podVolume(podUid: string, volume: string): string;
-  /** Directory that stands for a mounted Secret or ConfigMap. */
+  /** The directory that represents a mounted Secret or ConfigMap. */
   podReference(podUid: string, kind: ReferenceKind, name: string): string;
   /** Socket on which the agent of a Pod serves artifacts: all Pods share the ports of this machine. */
   artifactSocket(podUid: string): string;
@@ -17,7 +17,7 @@ export interface NodeLayout {
   serviceSocket(podUid: string): string;
   /** Socket of a Pod's executor. Its path also identifies the processes that the executor starts. */
   executorSocket(podUid: string): string;
-  /** Directory that stands for a PersistentVolumeClaim. */
+  /** The directory that represents a PersistentVolumeClaim. */
   claim(namespace: string, name: string): string;
   /** Output of one container of a Pod. */
   containerLog(podUid: string, container: string): string;

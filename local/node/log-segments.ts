@@ -15,7 +15,7 @@ export const defaultLogLimits: LogLimits = { fileBytes: 10 * 1024 * 1024, files:
 /** One file of a log. */
 export interface LogSegment {
   readonly path: string;
-  /** Bytes of the log before it, those that are not kept any more included. */
+  /** The offset of this file in the log, including bytes that are no longer retained. */
   readonly start: number;
 }
 

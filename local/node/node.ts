@@ -33,13 +33,13 @@ export interface Directories {
   remove(path: string): Promise<void>;
   /** Names in a directory; none when it does not exist. */
   list(path: string): Promise<readonly string[]>;
-  /** Makes files in a directory, named by the keys, take the place of all that were there before, at once. */
+  /** Atomically replaces the files in a directory. The keys are the file names. */
   publish(path: string, values: ReadonlyMap<string, Uint8Array>): void;
 }
 
 export interface LocalNode {
   start(signal: AbortSignal): Promise<void>;
-  /** Ends all Pods at once, without drain. Resolves when no process is left. */
+  /** Stops all Pods immediately, without draining. Resolves when no process is left. */
   stop(): Promise<void>;
   /** Ends one container's process as a crash would. False when there is none. */
   crash(pod: { name: string; namespace: string }, container: string): boolean;
@@ -75,7 +75,7 @@ export function createNode(deps: NodeDeps): LocalNode {
   /** What Pods mount, by UID. */
   const mounted = new Map<string, readonly MountedReference[]>();
   const keyOfUid = new Map<string, string>();
-  /** Pods that ran under an earlier process of ours, by UID. */
+  /** The UIDs of Pods that a previous cluster process started. */
   const orphans = new Set<string>();
   const controller = createController({ name: "local-node", reconcile, clock, random, logger, workers: 8 });
 
@@ -224,7 +224,7 @@ export function createNode(deps: NodeDeps): LocalNode {
     },
   };
 
-  /** What an earlier process of ours left: Pods whose containers have to start anew, and directories of Pods that are gone. */
+  /** Handles what a previous cluster process left: Pods whose containers must restart, and the directories of deleted Pods. */
   async function adopt(): Promise<void> {
     const known = new Set<string>();
     for (const pod of informer.values()) {
@@ -237,15 +237,15 @@ export function createNode(deps: NodeDeps): LocalNode {
     for (const uid of await deps.directories.list(deps.layout.pods)) if (!known.has(uid)) await endLeftover(uid);
   }
 
-  /** A Pod that was removed while nobody was here. */
+  /** Cleans up a Pod that was deleted while the cluster was stopped. */
   async function endLeftover(uid: string): Promise<void> {
     await deps.processes.endPod(uid);
     await deps.directories.remove(deps.layout.podDirectory(uid));
   }
 
   /**
-   * As on a machine that was switched off and on: the Pod stays, with its UID and its volumes, and only its processes are new. What an
-   * earlier process of ours left running ends first, because nobody reads its output any more.
+   * Behaves like a reboot: the Pod keeps its UID and volumes, and only its processes are new. Processes left by the previous
+   * cluster process are stopped first, because nothing reads their output.
    */
   async function endOrphan({ metadata: { uid } }: Pod): Promise<Outcome> {
     await deps.processes.endPod(uid);

@@ -54,7 +54,7 @@ export class PodLogs {
     };
   }
 
-  /** Nothing below the directory is printed any more: its Pod is gone. */
+  /** Closes the logs in a directory after its Pod is deleted. */
   releaseBelow(directory: string): void {
     this.#files.releaseBelow?.(directory);
   }

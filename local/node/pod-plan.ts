@@ -150,7 +150,7 @@ function planContainer(
   return { name: container.name, args: result, env };
 }
 
-/** A path below which volumes are mounted stands for the directory in which theirs lie under the same names, if there is one. */
+/** Maps a parent path of volume mounts to the local directory that contains those volumes under the same names, if there is one. */
 function directoryAbove(
   mounts: readonly { readonly mountPath: string; readonly directory: string }[],
   path: string,

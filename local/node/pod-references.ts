@@ -10,7 +10,7 @@ export interface MountedReference {
 
 /** What of the node this needs. */
 export interface ReferencePorts {
-  /** Replaces all values of a directory at once. */
+  /** Atomically replaces all values in a directory. */
   publish(directory: string, values: ReadonlyMap<string, Uint8Array>): void;
   find(kind: ReferenceKind, namespace: string, name: string): Secret | ConfigMap | undefined;
 }
@@ -37,7 +37,7 @@ export class PodReferences {
     }
   }
 
-  /** The directories are removed by somebody else. */
+  /** Stops tracking the references. The caller removes their directories. */
   forget(references: readonly MountedReference[]): void {
     for (const { directory } of references) this.#published.delete(directory);
   }

@@ -5,10 +5,10 @@ import type { Cancel, Clock, Logger } from "#kube/ports.ts";
 import type { ContainerPlan } from "./pod-plan.ts";
 import type { Process, Processes, StartRequest } from "./processes.ts";
 
-/** Back-off of a container that ends: at once, then from 1 s doubling to 30 s (the kubelet starts at 10 s). */
+/** The restart backoff: immediate at first, then doubling from 1 s to 30 s (the kubelet starts at 10 s). */
 const restartBackOffMs = (failures: number) => (failures === 0 ? 0 : Math.min(30_000, 1000 * 2 ** (failures - 1)));
 
-/** A process that ran for ten minutes starts its back-off anew, as under the kubelet. */
+/** The backoff resets after a process has run for ten minutes, as in the kubelet. */
 const soundMs = 600_000;
 
 export interface RunnerDeps {
@@ -90,7 +90,7 @@ export class PodRunner {
     }));
   }
 
-  /** Asks the agent to drain; it ends by itself when it is idle. Then everything else ends too. */
+  /** Asks the agent to drain. The agent exits when it is idle, and then the other processes are stopped. */
   drain(): void {
     if (this.#state !== "running") return;
     this.#state = "draining";
@@ -159,7 +159,7 @@ export class PodRunner {
     }
   }
 
-  /** An error that nobody waits for must not end the whole cluster. */
+  /** Catches the errors of background work, which must not crash the whole cluster. */
   #inBackground(work: Promise<void>): void {
     work.catch((error: unknown) => {
       this.#deps.logger.error("could not manage a Pod's processes", { podUid: this.podUid, error });
@@ -197,7 +197,7 @@ export class PodRunner {
     });
   }
 
-  /** The programs of an executor that ended must not run on: nobody would know of them. */
+  /** Stops the programs of an executor that has exited, because nothing would track them. */
   async #endPrograms(): Promise<void> {
     const others = this.#slots.map(({ process }) => process?.pid).filter((pid) => pid !== undefined);
     try {

@@ -1,10 +1,10 @@
 /** The port through which the node starts and ends the processes of Pods; `system-processes.ts` is the real one. */
 export interface Processes {
-  /** Starts one process in a group of its own. Its standard output goes to `onOutput` in whole lines. */
+  /** Starts a process in a new process group. Its standard output goes to `onOutput` in complete lines. */
   start(request: StartRequest): Process;
   /**
-   * Ends every process that carries the Pod's mark in its environment, and resolves when they are gone.
-   * @param except process ids that are left alone
+   * Stops every process that has the Pod's mark in its environment, and resolves when they have exited.
+   * @param except process IDs to skip
    */
   endPod(podUid: string, except?: ReadonlySet<number>): Promise<void>;
 }
@@ -25,7 +25,7 @@ export interface StartRequest {
 
 export interface Process {
   readonly pid: number;
-  /** Resolves with a text for people, e.g. `exit code 1` or `signal SIGKILL`; never rejects. */
+  /** Resolves with a human-readable description, such as `exit code 1` or `signal SIGKILL`. It never rejects. */
   readonly ended: Promise<string>;
   signal(name: "SIGTERM" | "SIGKILL"): void;
 }

@@ -99,8 +99,8 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
   }
 
   /**
-   * What of a plan still holds. Whoever removes a Pod and wants one less writes twice, and each write has a watch of its own: in
-   * between a plan from the caches would replace the Pod for a moment, or remove another one.
+   * Returns the part of a plan that is still valid. Deleting a Pod and scaling down are two writes that arrive on separate
+   * watches. In between, a plan based on the caches would briefly replace the Pod, or delete another Pod.
    */
   async function confirmed(set: ReplicaSet, planned: Plan): Promise<Pick<Plan, "create" | "remove">> {
     const { uid, namespace } = set.metadata;
@@ -182,7 +182,7 @@ interface Failure {
   readonly error: unknown;
 }
 
-/** Runs what may be refused; the refusal goes into the status before the pass is tried again. */
+/** Runs a request that may be rejected, and records a rejection in the status before the pass is retried. */
 async function attempt(reason: Failure["reason"], run: () => Promise<void>): Promise<Failure | undefined> {
   try {
     await run();

@@ -1,8 +1,8 @@
 import { conditionOf, type Pod } from "#kube/builtin.ts";
 
 /**
- * Which Pods of a ReplicaSet go first when there are too many, in the order of the real controller: what is least
- * useful, then what was told to be cheapest, then what disturbs least.
+ * Ranks a ReplicaSet's Pods for scale-down, like the real controller: the least useful Pod first, then the lowest deletion
+ * cost, then the least disruption.
  */
 
 /** Lower goes first; default 0. */

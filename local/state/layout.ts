@@ -9,7 +9,7 @@ export interface StateLayout {
   readonly kubeconfig: string;
   /** Objects of a cluster that survives a restart. */
   readonly database: string;
-  /** Room for the time when the disk is full. */
+  /** Space that is reserved for when the disk is full. */
   readonly reserve: string;
   /** Where the process that runs the cluster serves it. */
   readonly endpoint: string;

@@ -96,7 +96,10 @@ function openStorage({ database, reserve: file }: StateLayout, clock: Clock): Du
   return createSqliteStorage({ database: openDatabase(database), watchHistory, soon, reserve });
 }
 
-/** At a port if it is free, else at any: clients that know the address go on after a restart. */
+/**
+ * Listens on the given port if it is free, and otherwise on any port. Reusing the port lets clients keep working after a
+ * restart.
+ */
 async function listenAt(port: number | undefined, handler: HttpHandler, options: ListenOptions): Promise<HttpListener> {
   if (port !== undefined) {
     try {

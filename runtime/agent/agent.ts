@@ -22,7 +22,7 @@ import { removeStrayFiles } from "./storage/stray-files.ts";
 import { runSweeper } from "./storage/sweeper.ts";
 import { Workspaces } from "./storage/workspaces.ts";
 
-/** Clones and transfers at a time in one Pod: enough to fill a network, few enough to leave room for the programs. */
+/** Concurrent clones and transfers per Pod: enough to saturate the network, but few enough to leave resources for the programs. */
 const clones = 4;
 const transfers = 4;
 
@@ -49,14 +49,14 @@ interface ExecutorState {
 export interface Agent {
   /** Resolves when the agent has caught up with what it left before a restart, and takes work. */
   start(): Promise<void>;
-  /** Takes no new work; resolves when nothing is at work any more, or after `timeoutMs`. */
+  /** Stops accepting work. Resolves when nothing is running, or after `timeoutMs`. */
   drain(timeoutMs: number): Promise<void>;
-  /** Ends at once, in the middle of whatever it does, as a crash would. Programs run on. */
+  /** Stops immediately, as a crash would. Programs keep running. */
   stop(): void;
   readonly ready: boolean;
   /** The session or function of a Run, by its UID. */
   service(runUid: string): Service | undefined;
-  /** Runs at work here. */
+  /** The number of active Runs in this Pod. */
   readonly activeRuns: number;
 }
 
@@ -153,7 +153,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     if (workspace?.metadata.deletionTimestamp !== undefined) cleaner.enqueue(keyOf(workspace));
   }
 
-  /** A Run as the watch shows it: one that is new here begins, one at work learns what changed. */
+  /** Handles a Run from the watch: starts a new Run, or passes the changes to an active Run. */
   function consider(run: Run): void {
     if (!caughtUp || life.signal.aborted) return;
     const uid = run.metadata.uid;
@@ -168,7 +168,10 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     else if (isAtWork(run)) void resumeLate(run);
   }
 
-  /** Assigned to this Pod, and not an assignment that is over: then the watch is behind our own report. */
+  /**
+   * Whether the Run has a new assignment to this Pod. A finished assignment means that the watch lags behind the agent's own
+   * write.
+   */
   function isNew({ metadata, status }: Run): boolean {
     const isHere = status?.assignedPodUID === self.podUid;
     return isHere && (status.assignmentEpoch ?? 0) > (over.get(metadata.uid) ?? -1);
@@ -221,7 +224,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     }
   }
 
-  /** Joins the Runs that are ours with what the executor knows. Nothing is read from disk: there is no journal. */
+  /** Reconciles this Pod's Runs with the executor's state. Nothing is read from disk, because there is no journal. */
   async function catchUp(): Promise<void> {
     const { listed, openAttempts, bootId, bootTime } = await askExecutor();
     const known = new Map(listed.map((summary) => [executionKey(summary), summary]));
@@ -245,7 +248,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     });
   }
 
-  /** Goes on with a Run that an earlier process of ours has claimed. */
+  /** Resumes a Run that a previous agent process claimed. */
   function resume(run: Run, summary: ExecutionSummary | undefined, boot: { bootId: string; bootTime: number }): void {
     const event = run.status && resumption(run.status, summary !== undefined, boot.bootTime);
     if (event === undefined) return;
@@ -295,7 +298,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
     }
   }
 
-  /** An execution without a Run of ours: its Run was deleted, or taken away, while no agent was there. */
+  /** Stops an execution whose Run was deleted or reassigned while the agent was down. */
   async function endStray(id: { runUid: string; attempt: number }): Promise<void> {
     try {
       await killAttempt(deps, id, "cancelled", life.signal);

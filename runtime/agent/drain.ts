@@ -11,9 +11,9 @@ type Wish = "kept" | "deleted" | "namespace-deleted";
 
 export interface Drain {
   /**
-   * Answers the preStop hook of the container `runtime`: at once when the Pod is not being deleted (only that container
-   * is restarted, or a program called the port), else when the agent is idle or the drain timeout is over. All callers
-   * at one time share one drain.
+   * Handles the preStop hook of the container `runtime`. It returns immediately if the Pod is not being deleted (only that
+   * container is restarting, or a program called the port). Otherwise, it returns when the agent is idle or the drain times
+   * out. Concurrent callers share one drain.
    */
   request(): Promise<string>;
   /** What is being deleted, as far as {@link request} found out; nothing, until it did. */
@@ -51,7 +51,7 @@ export function createDrain(
     }
   }
 
-  /** Undefined when the API server did not answer until `end`: then the Pod goes on as it is. */
+  /** Returns undefined if the API server did not respond before `end`, in which case the Pod keeps running. */
   async function wishBefore(end: number): Promise<Wish | undefined> {
     for (;;) {
       try {

@@ -4,7 +4,7 @@ import type { Server } from "node:http";
 import { type Clock, type Logger, sleep } from "#kube/ports.ts";
 import type { AgentAddress } from "./services/agent-address.ts";
 
-/** Pause before a port that somebody else has is tried again. */
+/** The delay before retrying a port that is in use. */
 const retryMs = 5000;
 
 /**

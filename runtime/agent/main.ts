@@ -107,9 +107,9 @@ export async function main(args: readonly string[]): Promise<void> {
 }
 
 /**
- * In a Pod of a real cluster the drain is the preStop hook of the container `runtime`. SIGTERM comes after that container
- * has ended: there is only something to write down. Without a drain before, only this container is restarted: programs
- * run on, and the next process goes on with them.
+ * On Kubernetes, the drain runs in the preStop hook of the container `runtime`. SIGTERM arrives after that container has
+ * exited, so only the results remain to be written. SIGTERM without a drain means that only the agent is restarting: programs
+ * keep running, and the next agent process resumes them.
  */
 async function serveKubelet(
   agent: Agent,

@@ -4,7 +4,7 @@ export interface RetryDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly signal: AbortSignal;
-  /** Whether the error may go away by itself. */
+  /** Whether the error may be temporary. */
   readonly isTransient: (error: unknown) => boolean;
   /** Gives up at this time, milliseconds since the epoch; default never. */
   readonly until?: number;

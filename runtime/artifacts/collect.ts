@@ -97,7 +97,7 @@ async function examine(files: Files, request: CollectRequest, entry: Entry, budg
   return { ...entry, type };
 }
 
-/** The sizes of files are known before anything is stored; those of packed directories only after. */
+/** File sizes are known before anything is stored, but the size of a packed directory is known only afterwards. */
 function checkFileSizes(found: readonly Found[], limits: ArtifactLimits): void {
   let total = 0;
   for (const { name, type, sizeBytes } of found) {

@@ -71,7 +71,7 @@ interface Described {
   readonly modifiedAt: number;
 }
 
-/** The last second that fits the eleven octal digits of a header; later ones are a mistake of somebody's clock. */
+/** The last second that fits in a header's eleven octal digits. A later time means that a clock is wrong. */
 const latest = (8 ** 11 - 1) * 1000;
 
 function header({ path, type, mode, size, modifiedAt }: Described): Buffer {

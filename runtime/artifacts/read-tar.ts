@@ -14,7 +14,7 @@ export interface TarEntry {
   readonly linkPath?: string;
   readonly mode: number;
   readonly sizeBytes: number;
-  /** When it was last changed, milliseconds since the epoch; absent where the archive does not say. */
+  /** The modification time in milliseconds since the epoch, if the archive records it. */
   readonly modifiedAt?: number;
 }
 

@@ -3,7 +3,7 @@ import { type ArtifactStore, type OpenedArtifact, StoreUnavailableError } from "
 
 export interface StallOptions {
   readonly clock: Clock;
-  /** Aborted when nobody wants the answer any more. */
+  /** Aborted when the result is no longer needed. */
   readonly signal: AbortSignal;
   /** How long the store may do nothing at all, milliseconds; asked whenever it has done something. */
   readonly stallMs: () => number;
@@ -18,8 +18,8 @@ export interface StallOptions {
  */
 export function withStallTimeout(store: ArtifactStore, { clock, signal, stallMs, hold }: StallOptions): ArtifactStore {
   /**
-   * @param begin gets a function that tells of progress
-   * @param late gets the result that nobody waits for any more
+   * @param begin receives a function for reporting progress
+   * @param late receives a result that arrives after the caller has given up
    */
   async function untilStalled<T>(
     begin: (progress: () => void) => Promise<T>,
@@ -83,7 +83,7 @@ export function withStallTimeout(store: ArtifactStore, { clock, signal, stallMs,
   };
 }
 
-/** The same bytes; each that is asked for is told. */
+/** Passes the bytes through, and reports progress for each chunk that is requested. */
 async function* watched(bytes: AsyncIterable<Uint8Array>, tell: () => void): AsyncGenerator<Uint8Array> {
   for await (const chunk of bytes) {
     tell();

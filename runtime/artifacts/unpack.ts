@@ -51,7 +51,7 @@ export async function unpackTarGz(
 /** Of a hash: two of 100,000 different paths have the same with a probability below 2^-90. */
 const keptBytes = 16;
 
-/** Admits entries one by one, from what their headers say, before anything is written for them. */
+/** Validates each entry's header before anything is written for it. */
 class Guard {
   readonly #limits: TreeLimits;
   /** Paths by a short hash: the paths of an archive can be long. */

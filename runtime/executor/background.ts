@@ -4,7 +4,7 @@ import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 
 interface Kept {
   readonly owner: string;
-  /** Absent when none of them was to be seen at the end; one that hid is found by a sweep, once it is not kept any more. */
+  /** Absent if no process was visible at the end. A sweep finds any hidden process once it is no longer kept. */
   readonly target: KillTarget | undefined;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Adapter: keeps the output of a program blocking. O_NONBLOCK belongs to the open pipe that all its processes share (open(2)): once
- * `node server.js &` or ssh has set it, a `cat` beside them fails with EAGAIN as soon as the pipe is full. The kernel tells nobody of
- * that, so it is looked at with each output, which is when most programs set it, and by the clock for the silent ones.
+ * Adapter: keeps a program's output blocking. O_NONBLOCK belongs to the open pipe, which all of its processes share (open(2)).
+ * Once `node server.js &` or ssh has set it, a concurrent `cat` fails with EAGAIN as soon as the pipe is full. The kernel does
+ * not report the change, so the flag is checked on each output, which is when most programs set it, and periodically for silent
+ * programs.
  */
 import { closeSync, constants, readFileSync } from "node:fs";
 import { Socket } from "node:net";
@@ -18,7 +19,7 @@ export class BlockingEnds {
   readonly #libc: Libc | undefined;
   readonly #timer = setInterval(() => this.look(), lookMs).unref();
 
-  /** @param ends writing ends that a process has got; they are ours from here on */
+  /** @param ends the write ends that a process has received; this object takes ownership of them */
   constructor(ends: readonly number[], libc?: Libc) {
     this.#libc = libc;
     this.#ends = new Map(ends.map((fd) => [fd, undefined]));

@@ -1,4 +1,4 @@
-/** Adapter: the two ways to a child process. Both give one that leads a session and group of its own. */
+/** Adapter: the two ways to start a child process. Both make it the leader of a new session and process group. */
 import { spawn } from "node:child_process";
 import { closeSync } from "node:fs";
 import { Socket } from "node:net";

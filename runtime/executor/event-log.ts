@@ -59,8 +59,8 @@ export class EventLog {
   }
 
   /**
-   * Takes a piece of output. One that follows another closely is joined to its event while nobody has read that: a program that
-   * prints a lot in small pieces would otherwise cost both sides a multiple.
+   * Appends output. A chunk that closely follows another is merged into the same event if that event is still unread.
+   * Otherwise, a program that prints many small chunks would multiply the cost on both sides.
    */
   output(time: number, stream: OutputStream, bytes: Uint8Array): void {
     const offset = this.#written[stream];
@@ -131,7 +131,7 @@ export class EventLog {
     return isUnread && time - event.time <= togetherMs && event.bytes.byteLength + more <= outputChunkBytes;
   }
 
-  /** Both in one buffer, which has room for more of the same. */
+  /** Concatenates two chunks in a buffer that has spare capacity for more. */
   #joined(first: Uint8Array, second: Uint8Array): Uint8Array {
     const size = first.byteLength + second.byteLength;
     if (this.#joint === undefined || this.#joint.length < size) {

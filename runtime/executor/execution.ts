@@ -42,9 +42,12 @@ export interface ExecutionWorld extends KillWorld {
 /** How long processes that the first one left behind may take to end by themselves, then between SIGTERM and SIGKILL. */
 const leftoverGraceMs = 1000;
 const leftoverKillGraceMs = 2000;
-/** How long output may take to reach its end once every process that we can find is gone. */
+/** How long to wait for the end of the output after all known processes have exited. */
 const residueMs = 200;
-/** More than the kernel can hold in two pipes or sockets: what is left there when nobody writes any more is taken at once. */
+/**
+ * More than the kernel can buffer in two pipes or sockets, so the remaining output can be read in one step after all writers
+ * have exited.
+ */
 const residueBytes = 1024 * 1024;
 /** Less than the deadline of the agent's call, so that calls which the agent has given up do not stay in memory. */
 const inputWaitMs = 20_000;
@@ -117,7 +120,10 @@ export class Execution implements ProcessListener {
     return answer.promise.finally(cancel);
   }
 
-  /** Kills all processes; resolves when they are gone and the end is recorded. Again with less grace: shortens the wait. */
+  /**
+   * Kills all processes, and resolves when they have exited and the result is recorded. A second call can shorten the grace
+   * period.
+   */
   async kill(graceMs: number, cause: EndedBy): Promise<void> {
     await this.start();
     if (this.over) return;
@@ -202,8 +208,8 @@ export class Execution implements ProcessListener {
   }
 
   /**
-   * Gives processes that outlive the first one (the `tee` of a redirection, for example) time to end by themselves. Time in
-   * which nobody takes their output does not count.
+   * Gives processes that outlive the first process, such as the `tee` of a redirection, time to exit. Time during which their
+   * output is not being read does not count.
    */
   async #windDown(): Promise<void> {
     const { clock } = this.#world;
@@ -217,7 +223,10 @@ export class Execution implements ProcessListener {
     }
   }
 
-  /** Its output is closed and its group is gone. (What left the group without output is left to a later sweep.) */
+  /**
+   * Whether the output is closed and the process group has exited. A later sweep handles processes that left the group without
+   * output.
+   */
   #quiet(): boolean {
     if (this.#process === undefined) return true;
     const { processes } = this.#world;
@@ -236,7 +245,10 @@ export class Execution implements ProcessListener {
     cancel();
   }
 
-  /** Nobody writes any more, so the rest is bounded, and must not wait for a reader: the end comes after it. */
+  /**
+   * Reads the remaining output without waiting for a reader. It is bounded because all writers have exited, and it must precede
+   * the exit event.
+   */
   #takeResidue(): void {
     this.#residueLeft ??= residueBytes;
     this.#continue();

@@ -148,8 +148,8 @@ export class Executions {
   }
 
   /**
-   * An execution that ends by itself is over when its process group is; what left the group unseen is found by a scan. One
-   * scan for all that ended within a while, as it reads every process of the container.
+   * An execution ends normally when its process group has exited, and a scan later finds processes that left the group
+   * unnoticed. A scan reads every process in the container, so one scan covers all recently finished executions.
    */
   #planSweep(): void {
     if (this.#stopping) return;

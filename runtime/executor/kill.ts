@@ -104,7 +104,7 @@ export function membersOf(target: KillTarget, all: readonly ProcessEntry[]): rea
   return [...owned];
 }
 
-/** The number of a leader that has ended may have been given to a foreign process; that one carries no mark of ours. */
+/** The PID of a leader that has exited may have been reused by an unrelated process, which does not have the executor's mark. */
 function leaderNumber({ leader, owns }: KillTarget, all: readonly ProcessEntry[]): number | undefined {
   if (leader === undefined || !leader.exited.aborted) return leader?.pid;
   const holder = all.find((entry) => entry.pid === leader.pid);

@@ -1,7 +1,7 @@
 /**
- * Adapter: the calls of the C library that start a process without copying ours. Node forks: the kernel copies the page tables of
- * the whole executor, throws them away at once, and faults on each page that we write afterwards. posix_spawn(3) does none of that.
- * The other calls are those that Node does not offer.
+ * Adapter: the C library calls that start a process without copying the executor. Node.js forks, so the kernel copies all of
+ * the executor's page tables, discards them immediately, and takes a page fault on each later write. posix_spawn(3) avoids all
+ * of that. The other calls here are ones that Node.js does not offer.
  */
 import { constants } from "node:fs";
 import { isMainThread } from "node:worker_threads";
@@ -23,12 +23,12 @@ export interface Libc {
   /** Closed in every program that is not given it. @throws when there are no descriptors left */
   pipe(): Pipe;
   /**
-   * Starts a process that leads a session of its own, with no signal blocked or ignored.
-   * @param exited gets the status of wait(2)
-   * @returns its number; undefined when it cannot be started
+   * Starts a process as the leader of a new session, with no signal blocked or ignored.
+   * @param exited receives the status from wait(2)
+   * @returns the PID, or undefined if the process cannot be started
    */
   spawn(launch: Launch, exited: (status: number) => void): number | undefined;
-  /** As that of `Processes`, without an exception for the usual answer. */
+  /** Like the method of `Processes`, but the common result does not cost an exception. */
   groupExists(group: number): boolean;
   /** Takes O_NONBLOCK from an open file that has it. */
   keepBlocking(fd: number): void;
@@ -57,7 +57,7 @@ const [SYS_timer_create, SYS_timer_settime] = process.arch === "arm64" ? [107, 1
 /** POSIX_SPAWN_SETSIGDEF, POSIX_SPAWN_SETSIGMASK and POSIX_SPAWN_SETSID. */
 const spawnFlags = 0x04 | 0x08 | 0x80;
 const signalSetBytes = 128;
-/** Room for a structure that only the library looks into; the larger of the two has 336 bytes. */
+/** The buffer size for an opaque libc structure. The larger of the two structures has 336 bytes. */
 const opaqueBytes = 1024;
 
 let loaded: Promise<Libc> | undefined;

@@ -44,13 +44,13 @@ export type ExecutorOptions = {
 
 export interface RunningExecutor {
   readonly bootId: string;
-  /** Kills all executions (SIGTERM, after `graceMs` SIGKILL), tells their watchers, stops serving. */
+  /** Kills all executions (SIGTERM, then SIGKILL after `graceMs`), notifies their watchers, and stops serving. */
   stop(graceMs: number): Promise<void>;
 }
 
 /** How long watchers get to take the last events of a stopping executor. */
 const goodbyeMs = 1000;
-/** Between SIGTERM and SIGKILL of the executions when the executor itself is told to end. */
+/** The grace period for executions when the executor itself is terminated. */
 const stopGraceMs = 2000;
 
 /** Starts an executor in this process, without touching the process's own signals. */
@@ -153,7 +153,7 @@ export async function runExecutor(options: ExecutorOptions): Promise<void> {
   await executor.stop(stopGraceMs);
 }
 
-/** Resolves with an exit code when nobody could tell the executor to end any more. Node has no event for the end of a parent. */
+/** Resolves with an exit code when no process is left that could stop the executor. Node.js has no event for a parent's exit. */
 function abandoned(socketPath: string, starter: number): Promise<number> {
   // A directory that is mounted stays at its path when it is removed, without a link.
   const isGone = () => process.ppid !== starter || !statSync(dirname(socketPath), { throwIfNoEntry: false })?.nlink;

@@ -56,7 +56,7 @@ export const systemProcesses: Processes = {
   },
 };
 
-/** Undefined when the process is gone or a zombie: it runs nothing any more. */
+/** Returns undefined if the process has exited or is a zombie. */
 function readProcess(pid: number): ProcessEntry | undefined {
   const stat = readProcFile(pid, "stat");
   if (stat === undefined) return undefined;

@@ -12,13 +12,13 @@ export interface ProcessListener {
   output(stream: OutputStream, bytes: Uint8Array): void;
   /** The process has ended; its output may still be coming. */
   exited(code: number | null, signal: string | null): void;
-  /** Both streams are at their end: nobody holds their writing ends any more. */
+  /** Called when both streams have ended, because no process holds their write ends. */
   closed(): void;
 }
 
 export interface RunningProcess {
   readonly pid: number;
-  /** Reads no output for now; a process that writes more than a pipe holds stands still. */
+  /** Stops reading output. A process that fills its pipe then blocks. */
   pause(): void;
   resume(): void;
   /** Reports the output written so far, and discards the rest. Background processes can keep printing without SIGPIPE. */

@@ -9,7 +9,7 @@ import { serveGrpc } from "#runtime/link/grpc-server.ts";
 const longestSocketPath = 107;
 
 export interface ExecutorServer {
-  /** Lets running calls end for at most `ms`, then breaks them; the sockets are gone afterwards. */
+  /** Waits up to `ms` for calls in progress, then aborts them and removes the sockets. */
   close(ms: number): Promise<void>;
 }
 

@@ -5,10 +5,10 @@ import type { ExecutionEvent } from "#runtime/executor-client.ts";
 import { outputChunkBytes, retainedBytes } from "#runtime/proto/limits.ts";
 
 export interface Reader {
-  /** False: it has enough for now; `drained` tells when it takes more. */
+  /** Returns false under backpressure. `drained` signals when more can be written. */
   write(events: readonly ExecutionEvent[]): boolean;
   drained(): Promise<void>;
-  /** Aborted when the reader is gone. */
+  /** Aborted when the reader disconnects. */
   readonly gone: AbortSignal;
 }
 
@@ -19,7 +19,7 @@ export interface Reader {
  */
 export type WatchEnd = "complete" | "gone" | "overtaken";
 
-/** Events travel together in a message of up to about this size: what a reader takes at once, it prints at once. */
+/** Events are batched into messages of up to about this size, because a reader prints each batch in one write. */
 const messageBytes = retainedBytes;
 /**
  * A program that writes much would cost a message for each piece. Within this time after a message, or after a piece that filled the

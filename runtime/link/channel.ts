@@ -45,15 +45,15 @@ export interface Service {
     ) => Messages[Methods[Method]["response"]] | Promise<Messages[Methods[Method]["response"]]>;
   };
   watch(request: Messages["WatchRequest"], watcher: Watcher): Promise<void>;
-  /** What the caller is told of an error. */
+  /** Converts an error to the failure that the caller receives. */
   failureOf(error: unknown): Failure;
 }
 
 export interface Watcher {
-  /** False: it has enough for now; `drained` tells when it takes more. */
+  /** Returns false under backpressure. `drained` signals when more can be written. */
   write(message: Messages["WatchResponse"]): boolean;
   drained(): Promise<void>;
-  /** Aborted when the caller is gone. */
+  /** Aborted when the caller disconnects. */
   readonly gone: AbortSignal;
 }
 

@@ -33,7 +33,7 @@ export async function serveDirectly(path: string, service: Service): Promise<Lis
 
 /** Answers the calls of one connection. @returns what ends it as soon as none is under way */
 function attend(socket: Socket, service: Service): () => void {
-  /** By the number of the call: what tells a watch that its caller is gone. */
+  /** The controllers that abort each watch when its caller disconnects, by call number. */
   const watches = new Map<unknown, AbortController>();
   let underWay = 0;
   let finishing = false;

@@ -3,7 +3,7 @@ export interface LogLimits {
   readonly totalBytes: number;
   /** Output a second that is recorded without end. */
   readonly bytesPerSecond: number;
-  /** Output that may come at once beyond that. */
+  /** The burst that is allowed on top of that rate. */
   readonly burstBytes: number;
 }
 
@@ -77,7 +77,7 @@ export class LogLimiter {
     this.#refilledAt = now;
   }
 
-  /** What the log still has to say about dropped records, at the end of the stream. */
+  /** Returns any pending notice about dropped records, at the end of the stream. */
   end(): string | undefined {
     if (this.#droppedRecords === 0) return undefined;
     const notice = `${this.#droppedRecords} records (${this.#droppedBytes} bytes) were dropped: the output was faster than ${this.#limits.bytesPerSecond} bytes per second`;

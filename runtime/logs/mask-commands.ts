@@ -17,7 +17,7 @@ export class MaskCommands {
     return this.#held.length;
   }
 
-  /** @returns the output that can go on, and the values that are to be masked in it and from now on */
+  /** @returns the output to forward, and the values to mask in it and in all later output */
   push(chunk: Uint8Array, isLast = false): { readonly bytes: Uint8Array; readonly values: readonly string[] } {
     const data = this.#held.length === 0 ? bufferOf(chunk) : Buffer.concat([this.#held, chunk]);
     const values: string[] = [];

@@ -38,14 +38,14 @@ interface Span {
 export class Masker {
   #patterns: PatternIndex;
   readonly #onMask: (shown: number, taken: number) => void;
-  /** Bytes given out, and bytes of the input that they stand for. */
+  /** The number of bytes emitted, and the number of input bytes that they represent. */
   #shown = 0;
   #taken = 0;
   #held: Buffer = Buffer.alloc(0);
   /** So many of the held bytes belong to a secret whose mask is written already. */
   #masked = 0;
 
-  /** @param onMask called after each mask: so many bytes have been given out, and stand for so many of the input */
+  /** @param onMask called after each mask, with the number of bytes emitted and the number of input bytes that they represent */
   constructor(patterns: readonly Buffer[], onMask: (shown: number, taken: number) => void = () => {}) {
     this.#patterns = new PatternIndex(patterns);
     this.#onMask = onMask;

@@ -45,7 +45,7 @@ export class PatternIndex {
     }
   }
 
-  /** The first place at which a pattern begins that goes on after the end of the data; the end when there is none. */
+  /** Returns the first offset at which a pattern begins that extends past the end of the data, or the end if there is none. */
   openFrom(data: Buffer): number {
     for (let at = Math.max(0, data.length - this.longest + 1); at < data.length; at++) {
       if (this.#firstBytes[data[at] as number] === 0) continue;

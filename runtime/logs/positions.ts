@@ -8,12 +8,15 @@ export class Positions {
   #base: number | undefined;
   #shown = 0;
 
-  /** Tells how many bytes the program had written before the first ones that are shown here. Only the first call counts. */
+  /** Sets how many bytes the program had written before the first byte shown here. Only the first call has an effect. */
   begin(offset: number): void {
     this.#base ??= offset;
   }
 
-  /** @param shown bytes up to the end of a mask. @param taken bytes of the program that they stand for */
+  /**
+   * @param shown the number of bytes up to the end of a mask
+   * @param taken the number of program bytes that they represent
+   */
   readonly mark = (shown: number, taken: number): void => {
     this.#marks.push({ shown, written: taken });
   };
@@ -23,7 +26,7 @@ export class Positions {
     return this.#marks.some(({ shown }) => shown > this.#shown && shown <= this.#shown + bytes);
   }
 
-  /** Goes on by so many shown bytes. @returns how many bytes the program had written there */
+  /** Advances by a number of shown bytes. @returns the corresponding offset in the program's output */
   advance(bytes: number): number {
     this.#shown += bytes;
     if (this.#marks.length === 0) return (this.#base ?? 0) + this.#shown;

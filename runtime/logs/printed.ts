@@ -19,7 +19,10 @@ export class Printed {
   readonly #ends = new Map<OutputStream, number>();
   /** The last event that went into the log. */
   #seen = 0;
-  /** Those after it: output of one stream and one moment, which is written at once so that it fills the lines that it shares. */
+  /**
+   * The following events, which have the same stream and time. They are written together, so that they complete the lines that
+   * they share.
+   */
   #together: Output[] = [];
   /** The events after {@link upTo}. */
   readonly #waiting = new KeptEvents();
@@ -35,10 +38,10 @@ export class Printed {
   }
 
   /**
-   * Takes an event; one that was taken before is passed over.
+   * Accepts an event, and skips duplicates.
    *
-   * @param hasNext another event follows at once
-   * @throws Error when output is missing: the server does not keep the contract
+   * @param hasNext whether another event follows immediately
+   * @throws Error if output is missing, which means that the server violates the contract
    */
   async take(event: ExecutionEvent, hasNext = false): Promise<void> {
     if (event.seq > (this.#together.at(-1)?.seq ?? this.#seen)) {

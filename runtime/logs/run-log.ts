@@ -19,8 +19,8 @@ export interface RunLogOptions {
   /** From `secretPatterns`. */
   readonly secrets: readonly Buffer[];
   /**
-   * Is told the values of `::add-mask::` and answers with all patterns from then on, or with none when these are too many: the rest of
-   * the output is then withheld. Without it such lines mean nothing.
+   * Receives the values of `::add-mask::`, and returns all patterns to mask from then on. It returns undefined if there are too
+   * many, and the rest of the output is then hidden. Without this callback, such lines have no effect.
    */
   readonly onMasks?: (values: readonly string[]) => Promise<readonly Buffer[] | undefined>;
 }
@@ -109,7 +109,7 @@ export class RunLog {
     await this.#flushOpenLines();
   }
 
-  /** Says something in the name of the platform. */
+  /** Writes a message from kruntimes to the `system` stream. */
   async system(message: string): Promise<void> {
     const splitter = new LineSplitter();
     const pieces = splitter.push(Buffer.from(`${message}\n`)).flatMap(apart);
@@ -154,7 +154,7 @@ export class RunLog {
     return this.#tail.text();
   }
 
-  /** What can go on to the masker, which by then knows the values that it names. */
+  /** Processes mask commands, and returns the output for the masker, which by then knows the new values. */
   async #obey(stream: "stdout" | "stderr", chunk: Uint8Array, isLast = false): Promise<Uint8Array> {
     if (this.#isWithheld) return nothing;
     const { bytes, values } = this.#streams[stream].commands.push(chunk, isLast);
@@ -185,7 +185,7 @@ export class RunLog {
     );
   }
 
-  /** All lines of a piece at once; undefined when one of them needs more than its text. */
+  /** Encodes all lines of a piece as one block. Returns undefined if a line needs more fields than its text. */
   #block(stream: "stdout" | "stderr", { bytes: text, lines }: Piece, time: string, now: number): Printable | undefined {
     const { positions } = this.#streams[stream];
     const size = text.length + 1;
@@ -196,7 +196,7 @@ export class RunLog {
     return { run, attempt, seq, time, stream, text, end: positions.advance(size) };
   }
 
-  /** The record of a piece, unless it is over the limits, and before it what is to be said of those. */
+  /** Returns any notice about the limits, followed by the piece's record unless it exceeds the limits. */
   #records(stream: "stdout" | "stderr", piece: Piece, time: string, now: number): LogRecord[] {
     // The newline counts, so that a flood of empty lines has its cost too.
     const { record, notice } = this.#limiter.admit(piece.bytes.length + 1, now);
@@ -206,7 +206,10 @@ export class RunLog {
     return record ? [...notices, this.#record(stream, piece, time, end)] : notices;
   }
 
-  /** Whoever learns that output was taken drops it, so it must be where a crash of this process does not reach. */
+  /**
+   * The executor drops output once it is acknowledged, so the output must first be somewhere that survives a crash of this
+   * process.
+   */
   async #emit(records: readonly Printable[]): Promise<void> {
     if (records.length === 0) return;
     await this.#options.sink.write(records);

@@ -6,7 +6,7 @@ import { maxMessageBytes } from "#api/log-record.ts";
 export interface Piece {
   /** Without the newline. */
   readonly bytes: Uint8Array;
-  /** No newline follows: the line goes on in the next piece, or the stream ended without one. */
+  /** Whether no newline follows, because the line continues in the next piece or the stream ended without one. */
   readonly partial: boolean;
   /** Of more than one whole line of UTF-8, with the newlines between them: how many they are. */
   readonly lines?: number;
@@ -132,7 +132,7 @@ function pieceLength(data: Buffer, start: number, end: number): number {
   return end - start <= binary ? end - start : betweenCharacters(data, start, start + binary) - start;
 }
 
-/** Whether the JSON form of a text fits a message. */
+/** Whether the JSON encoding of the data fits in one message. */
 const jsonFits = (data: Buffer, start: number, end: number): boolean =>
   end - start <= maxMessageBytes && jsonBytes(dataViewOf(data.subarray(start, end))) <= maxMessageBytes;
 

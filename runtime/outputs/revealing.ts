@@ -1,4 +1,4 @@
-/** Shorter values of Secrets (a user name, a port) may well stand in a text by chance. */
+/** Shorter Secret values, such as a username or a port, may appear in a string by chance. */
 const minRevealedChars = 8;
 
 /** The lines around a key or certificate are the same for everybody (RFC 7468). */

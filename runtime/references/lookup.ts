@@ -12,7 +12,7 @@ export class Lookup {
   readonly #workspace: string | undefined;
   readonly #read = new Map<string, Promise<ReferenceData | undefined>>();
 
-  /** @param workspace that of the Run, which keeps it on its Pod */
+  /** @param workspace the Run's workspace, which pins the Run to its Pod */
   constructor(references: References, runtime: string, workspace?: string) {
     this.#references = references;
     this.#runtime = runtime;

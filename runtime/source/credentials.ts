@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { MissingReferenceError, type ReferenceData } from "#runtime/references/port.ts";
 import { parseGitUrl } from "#runtime/source/git-url.ts";
 
-/** For a token nobody asks whose it is: the services that give out tokens take any name. */
+/** The username to send with a token. Services that issue tokens accept any name. */
 const anyUser = "git";
 
 /**

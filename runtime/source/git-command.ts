@@ -88,8 +88,8 @@ export function gitOptions({ url, credentials }: GitEnvironment): string[] {
 }
 
 /**
- * Reads the private directory when git asks, so that no argument and no variable has what stands there. In words of the
- * shell alone: the image has few programs.
+ * Reads the credentials from the private directory when git asks, so that they never appear in an argument or a variable. It
+ * uses only shell builtins, because the image has few programs.
  */
 const credentialHelper =
   '!f() { test "$1" = get || exit 0; ' +

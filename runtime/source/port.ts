@@ -32,9 +32,9 @@ export class SourceFailedError extends Error {
 export type GitCredentials =
   | {
       readonly transport: "https";
-      /** Absent when the Secret only has `ca.crt`, for a public repository of a private authority. */
+      /** Absent if the Secret has only `ca.crt`, for a public repository with a private CA. */
       readonly login?: { readonly username: string; readonly password: string };
-      /** Certificates of the authorities to trust, in place of the usual ones. */
+      /** The CA certificates to trust instead of the default CAs. */
       readonly ca?: Uint8Array;
     }
   | { readonly transport: "ssh"; readonly key: Uint8Array; readonly knownHosts: Uint8Array };

@@ -25,8 +25,8 @@ export interface SystemGitOptions {
   /** Where checkouts are handed over to. */
   readonly files: Pick<SystemFiles, "hold">;
   /**
-   * Where git works: a directory that no program of a Run reaches. Default: that for temporary files. It needs room for two times
-   * `maxBytes`.
+   * Git's working directory, which programs in Runs cannot access. It needs space for twice `maxBytes`. Default: the temporary
+   * directory.
    */
   readonly privateRoot?: string;
   /** Environment of the agent, of which git sees a few variables. */
@@ -133,7 +133,7 @@ async function fetchInto(
   return { commit: Buffer.concat(id).toString().trim() };
 }
 
-/** What goes wrong at the destination is told as what is wrong with the source. */
+/** Reports a failure at the destination as a source failure. */
 async function handingOver(work: () => Promise<void>): Promise<void> {
   try {
     await work();
@@ -143,7 +143,7 @@ async function handingOver(work: () => Promise<void>): Promise<void> {
   }
 }
 
-/** What git needs to reach the repository, in a directory that nobody but the agent can enter. */
+/** Writes git's credentials to a directory that only the agent can enter. */
 async function access(request: GitRequest, url: GitUrl, home: string): Promise<GitEnvironment> {
   const { credentials } = request;
   for (const [name, content] of Object.entries(secretFiles(credentials))) {

@@ -1,4 +1,4 @@
-/** Checks of Watch and Acknowledge: nothing is lost, nothing waits for nobody. */
+/** Checks that Watch and Acknowledge lose no output and never block indefinitely. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { sleep } from "#kube/ports.ts";

@@ -13,7 +13,7 @@ import { checks } from "#runtime/testing/conformance.ts";
 import { eventsOf, exitOf, until } from "#runtime/testing/conformance-tools.ts";
 
 export interface ContractSubject extends Subject {
-  /** The executor and all its processes are gone, hard. */
+  /** Kills the executor and all of its processes. */
   crash(): Promise<void>;
   /** It is there again. */
   boot(): Promise<void>;

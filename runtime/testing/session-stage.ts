@@ -48,7 +48,7 @@ export class SessionStage {
     return session;
   }
 
-  /** A client. What it says resolves with the last message that it has heard by then. */
+  /** Connects a client. Sending a message resolves with the last message received so far. */
   connect(session: Pick<Session, "connect">) {
     const line = new PassThrough({ objectMode: true });
     const heard: (ServerMessage & { readonly text: string })[] = [];

@@ -119,7 +119,7 @@ export class SimulatedExecution {
     return this.#ended.promise;
   }
 
-  /** The executor is gone with everything in it; nobody learns of an end. */
+  /** Simulates the loss of the executor. No exit is reported. */
   vanish(): void {
     this.#gone = "crashed";
     this.#stop.abort();

@@ -77,7 +77,7 @@ export class SimulatedExecutor implements ExecutorClient {
     this.#health = health;
   }
 
-  /** The executor and all its processes are gone; every call and open watch fails until {@link boot}. */
+  /** Simulates a crash of the executor and its processes. Every call and open watch fails until {@link boot}. */
   crash(): void {
     this.#up = false;
     for (const execution of this.#executions.values()) execution.vanish();

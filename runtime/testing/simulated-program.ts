@@ -6,7 +6,7 @@ export interface SimulatedProgram {
   readonly durationMs: number;
   /** Default 0. */
   readonly exitCode?: number;
-  /** Ends by this signal in place of an exit code, as if somebody else had killed it. */
+  /** Ends with this signal instead of an exit code, as if another process had killed it. */
   readonly signal?: string;
   readonly outOfMemory?: boolean;
   readonly output?: readonly SimulatedOutput[];

@@ -1,4 +1,4 @@
-/** For tests: an executor in a process of its own, so that it can be killed hard. */
+/** For tests: an executor in a separate process, so that it can be killed. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { executorNodeArguments } from "#runtime/executor/node-arguments.ts";

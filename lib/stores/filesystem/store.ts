@@ -175,7 +175,10 @@ class FilesystemStore implements Store {
     return below.length === 0 && entries.every(({ name }) => name === "artifacts");
   }
 
-  /** Removes the directories of a Run without a marker, unless they have anything: then nobody knows whose that is. */
+  /**
+   * Removes the directories of a Run that has no marker, but only if they are empty, because the owner of their contents is
+   * unknown.
+   */
   async #removeEmpty(runUid: string): Promise<void> {
     const run = this.#path(runPath(runUid));
     try {
@@ -186,7 +189,7 @@ class FilesystemStore implements Store {
     }
   }
 
-  /** Makes the directory of a Run with its marker, or checks that it is ours. */
+  /** Creates a Run's directory and its owner marker, or checks that the existing marker matches. */
   async #own(runUid: string): Promise<void> {
     const run = this.#path(runPath(runUid));
     const marker = await this.#marker(runUid);

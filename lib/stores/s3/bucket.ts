@@ -115,7 +115,7 @@ export class Bucket {
     }
   }
 
-  /** Those below a directory; none where the server does not tell of them. */
+  /** Lists the open uploads in a directory. Yields nothing if the server does not support that. */
   async *openUploads(directory: string): AsyncGenerator<OpenUpload> {
     try {
       for (let from = {}, isLast = false; !isLast; ) {

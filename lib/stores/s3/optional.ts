@@ -1,6 +1,6 @@
 import { httpCodeOf } from "./failures.ts";
 
-/** How servers say that they do not know a request. */
+/** The status codes with which servers reject an unsupported request. */
 const unknown: ReadonlySet<number | undefined> = new Set([400, 403, 405, 501]);
 /** The same codes, from one that has understood it. */
 const understood = /Digest|Mismatch|Token|Time|^KMS\./;

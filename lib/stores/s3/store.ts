@@ -27,13 +27,13 @@ function runOf(path: string): string | undefined {
 export function createS3Store({ owner, ...options }: ClientOptions & { readonly owner: StoreOwner }): Store {
   const bucket = new Bucket(options);
 
-  /** Undefined when it is nobody's. */
+  /** Returns undefined if the Run has no owner marker. */
   async function isOurs(runUid: string): Promise<boolean | undefined> {
     const marker = await bucket.get(markerPath(runUid), 0, maxOwnerMarkerBytes);
     return marker && isOwner((await readAll(marker)).toString(), owner);
   }
 
-  /** Whether anything of ours is stored for the Run. @throws ArtifactInvalidError when it is somebody else's */
+  /** Whether this owner has stored anything for the Run. @throws ArtifactInvalidError if the Run has another owner */
   async function has(runUid: string): Promise<boolean> {
     const ours = await isOurs(runUid);
     if (ours === false) throw foreignError(runUid);

@@ -67,8 +67,8 @@ export async function upload(
 }
 
 /**
- * The client as `Upload` gets it. Its own `abort()` returns before anything is cleaned up and lets requests go on, so the signal goes to
- * the requests instead; but not to those that open and close an upload.
+ * Wraps the client for `Upload`. Its `abort()` returns before cleanup and lets requests continue, so the signal is passed to
+ * the requests instead, except those that open and close an upload.
  */
 function guarded(
   { client, checksums, partChecksums }: UploadDeps,

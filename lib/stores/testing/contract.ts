@@ -16,7 +16,7 @@ import { stream } from "./streams.ts";
 /** An initially empty storage location that any owner can open. */
 export interface StoreSubject {
   open(owner: StoreOwner): Store;
-  /** References that are none of this place: of other drivers, of other places, and such as nobody has written. */
+  /** References that do not belong to this store: other drivers, other locations, and malformed references. */
   readonly foreign: Readonly<Record<string, ArtifactLocator>>;
 }
 

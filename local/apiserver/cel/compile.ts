@@ -160,7 +160,7 @@ function conditional(scope: Scope, expr: Expr & { kind: "conditional" }): Code {
   });
 }
 
-/** The common type of the parts of a literal; mixed ones are refused, as the real server does for rules. */
+/** Returns the common type of a literal's elements. Mixed types are rejected, as the real server does for rules. */
 function commonType(scope: Scope, types: readonly (readonly [CelType, number])[]): CelType {
   let common: CelType = dyn;
   for (const [type, offset] of types) {

@@ -5,7 +5,7 @@ import { compileRegex } from "./regex.ts";
 import { bool, type CelType, describeType, double, int, join, string } from "./types.ts";
 import { Optional, sizeOf } from "./values.ts";
 
-/** Calls `f(x)` and `x.f(y)`. Functions that are not listed here are refused when the expression is loaded. */
+/** Compiles the calls `f(x)` and `x.f(y)`. Unlisted functions are rejected when the expression is loaded. */
 
 type Build = (scope: Scope, offset: number, args: readonly Code[]) => Code | undefined;
 
@@ -96,7 +96,7 @@ function onText(args: readonly Code[], test: (text: string, part: string) => boo
   return codeOf(bool, args, (frame) => test(textOf(target.run(frame)), textOf(part.run(frame))));
 }
 
-/** A constant pattern is compiled, and refused, when the expression is loaded. */
+/** A constant pattern is compiled and validated when the expression is loaded. */
 function matches(scope: Scope, offset: number, args: readonly Code[]): Code | undefined {
   const [target, pattern] = args;
   if (target === undefined || pattern === undefined || !isText(target.type) || !isText(pattern.type)) return undefined;

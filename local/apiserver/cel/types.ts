@@ -18,7 +18,7 @@ export interface ObjectType {
 /** One field of an object. */
 export interface ObjectField {
   readonly type: CelType;
-  /** The member as it stands in the JSON. */
+  /** The name of the member in the JSON. */
   readonly property: string;
 }
 

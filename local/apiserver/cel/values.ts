@@ -2,8 +2,8 @@ import { isObject } from "../json.ts";
 import { CelError } from "./errors.ts";
 
 /**
- * Values are the JSON values of the object itself: numbers stand for int and double (the static type tells which),
- * members that are absent are absent. Map literals are `Map`s, because their keys need not be strings.
+ * CEL values are the object's own JSON values. Numbers represent both int and double (the static type distinguishes them), and
+ * absent members stay absent. Map literals are `Map`s, because their keys need not be strings.
  */
 
 /** A value or nothing: what `oldSelf` is under `optionalOldSelf`. */

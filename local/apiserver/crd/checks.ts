@@ -149,7 +149,7 @@ function enumChecks(source: SchemaSource): Check[] {
   ];
 }
 
-/** These blame no field (`<nil>`): so does the real validator, which only tells the path in the text. */
+/** These errors have no field (`<nil>`), as in the real validator, which puts the path only in the message. */
 function junctorChecks({ allOf, anyOf, oneOf, not }: Junctors): Check[] {
   const checks: Check[] = [];
   const errorsOf = (node: SchemaNode, value: unknown, at: string): FieldError[] => {

@@ -22,7 +22,7 @@ export function prune(node: SchemaNode, value: unknown, path: string, unknown: s
   return isObject(value) ? pruneObject(node, value, path, unknown) : value;
 }
 
-/** Members that every embedded object has, whatever its schema says. */
+/** Members that every embedded object has, regardless of its schema. */
 const typeMembers = new Set(["apiVersion", "kind", "metadata"]);
 
 function pruneObject(node: SchemaNode, value: JsonObject, path: string, unknown: string[]): JsonObject {

@@ -18,7 +18,7 @@ export interface SchemaNode {
   readonly open: boolean;
   readonly items: SchemaNode | undefined;
   readonly required: readonly string[];
-  /** Whole object of its own kind: apiVersion, kind and metadata are always part of it. */
+  /** Whether this is an embedded resource, which always includes apiVersion, kind and metadata. */
   readonly embedded: boolean;
   readonly listType: "atomic" | "set" | "map";
   readonly listKeys: readonly string[];

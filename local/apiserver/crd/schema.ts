@@ -9,10 +9,10 @@ import { compileRules } from "./rules.ts";
 import type { SchemaSource } from "./types.ts";
 import { validateNode } from "./validate.ts";
 
-/** Where a node stands, for messages and for what is allowed there. */
+/** The location of a node, which appears in messages and determines what is allowed. */
 interface SchemaLocation {
   readonly path: string;
-  /** Old and new values of this place can be told to belong together. */
+  /** Whether old and new values at this location can be correlated. */
   readonly correlatable: boolean;
   /** Below allOf, anyOf, oneOf or not. */
   readonly logical: boolean;
@@ -134,7 +134,7 @@ function compileNode(source: SchemaSource, location: SchemaLocation): SchemaNode
   return node;
 }
 
-/** A default must be valid itself, or every object that relies on it would be refused. */
+/** A default must itself be valid, or every object that relies on it would be rejected. */
 function checkDefault(node: SchemaNode, path: string): void {
   const value = applyDefaults(node, node.source.default);
   const errors: FieldError[] = [];

@@ -15,9 +15,9 @@ const bodyTypes = ["application/json", "application/yaml"];
 export interface Body {
   /** Undefined for an empty body. */
   readonly value: unknown;
-  /** What is said twice in it, in the words of the API server; the last one counts. */
+  /** The API server's messages for duplicate fields. The last value wins. */
   readonly duplicates: () => readonly string[];
-  /** Where each member stands, twice for one that is there twice; of JSON only. */
+  /** The offsets of each member, with two for a duplicate. Available only for JSON. */
   readonly offsets?: () => ReadonlyMap<string, readonly number[]>;
 }
 
@@ -59,7 +59,7 @@ function readJson(text: string): Body {
   }
 }
 
-/** Whether lists and objects stand in each other more often than {@link copyJson} takes: what looks at a body first reads by recursion. */
+/** Whether the nesting is deeper than {@link copyJson} accepts. This is checked first, because later steps are recursive. */
 function isTooDeep(text: string): boolean {
   let depth = 0;
   for (let at = 0; at < text.length; at++) {
@@ -117,9 +117,9 @@ const noYaml = (error: unknown): StatusError => badRequest(`the body is not vali
 const maybeInfinite = /\d{300}|e\+?\d{3}|\.(?:inf|nan)\b/i;
 
 /**
- * The value itself.
+ * Returns the value unchanged.
  *
- * @throws RangeError for a number that JSON cannot say again: it would be stored as null
+ * @throws RangeError for a number that JSON cannot represent, which would be stored as null
  */
 function finite(value: unknown, text: string): unknown {
   const rest = maybeInfinite.test(text) ? [value] : [];

@@ -1,4 +1,4 @@
-/** What a reader of JSON makes of the names of members that stand twice in an object: it takes the last one. */
+/** Finds duplicate members in JSON. A JSON parser silently keeps the last value. */
 
 /**
  * Returns the offsets of each member by path, such as `spec.steps[0].name`. A duplicate member has several offsets.

@@ -51,15 +51,15 @@ export function checkFields(
     : badRequest(`${decodingContext(kind)}${text}`);
 }
 
-/** The reader of YAML tells its lines all together; that of JSON tells fields. */
+/** The YAML decoder reports all of its lines in one error, while the JSON decoder reports each field. */
 function together(duplicates: readonly string[]): readonly string[] {
   const isYaml = duplicates.length > 0 && duplicates.every((text) => text.startsWith("line "));
   return isYaml ? [`yaml: unmarshal errors:\n${duplicates.map((one) => `  ${one}`).join("\n")}`] : duplicates;
 }
 
 /**
- * An API server reads an object of a built-in kind from JSON in one go, and tells what it finds where it finds it. Everything else it
- * reads twice: for duplicates first.
+ * The API server decodes the JSON of a built-in kind in one pass, and reports problems in document order. It reads everything
+ * else twice, and reports duplicates first.
  */
 function inOrder(
   kind: Kind,

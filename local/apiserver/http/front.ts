@@ -136,7 +136,7 @@ export function createFront(options: FrontOptions): HttpHandler {
   }
 }
 
-/** Bodies of these subresources are of kinds of their own. */
+/** The bodies of these subresources have different kinds. */
 const hasOwnBody = (path: string): boolean => /\/(scale|binding|eviction)$/.test(path);
 
 const isTrue = (text: string | undefined): boolean => text === "true" || text === "1";

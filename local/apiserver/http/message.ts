@@ -19,7 +19,7 @@ export interface HttpAnswer {
   readonly code: number;
   /** By lower-case name. */
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
-  /** The whole text, or its pieces as they come: each is sent at once. */
+  /** The whole body, or a stream of chunks that are each sent immediately. */
   readonly body: string | AsyncIterable<string>;
 }
 

@@ -13,8 +13,8 @@ const maxUnsentBytes = 1024 * 1024;
 export interface PortForwardOptions {
   readonly authorized: (authorization: string | undefined) => boolean;
   /**
-   * The socket of a process that stands for a port of a Pod.
-   * @throws StatusError 404 when there is no such Pod, 400 when nothing listens on the port there
+   * Returns the socket that represents a Pod's port.
+   * @throws StatusError 404 if the Pod does not exist, 400 if nothing listens on the port
    */
   readonly resolve: (namespace: string, pod: string, port: number) => Promise<string>;
 }

@@ -10,7 +10,7 @@ export interface Exchange {
     readonly path: string;
     readonly query: Readonly<Record<string, string>>;
     readonly accept?: string;
-    /** Of a request with a body; protobuf bodies are shown as the JSON that says the same. */
+    /** Set if the request has a body. Protobuf bodies are recorded as the equivalent JSON. */
     readonly contentType?: string;
     readonly body?: unknown;
   };
@@ -18,7 +18,7 @@ export interface Exchange {
     readonly code: number;
     readonly contentType?: string;
     readonly warnings?: readonly string[];
-    /** Of a stream it is absent: what comes there is told by what happens meanwhile. */
+    /** Absent for a stream, whose contents follow from the other recorded requests. */
     readonly body?: unknown;
   };
 }

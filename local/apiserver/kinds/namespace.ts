@@ -4,7 +4,7 @@ import { defineKind, keep } from "./define.ts";
 /** These exist from the start and cannot be deleted. */
 export const permanentNamespaces: ReadonlySet<string> = new Set(["default", "kube-system", "kube-public"]);
 
-/** The finalizer in `spec.finalizers` that keeps a deleted namespace until its content is gone. */
+/** The finalizer in `spec.finalizers` that keeps a terminating namespace until its contents are deleted. */
 const kubernetesFinalizer = "kubernetes";
 
 /** Namespaces; what empties a deleted one is in `../namespaces.ts`. */

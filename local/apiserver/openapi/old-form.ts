@@ -5,7 +5,7 @@
 const swagger = "2.0";
 const info = { title: "kruntimes local cluster: types are in /openapi/v3", version: "v1" };
 
-/** A protobuf field with a text, or a message, of at most 127 ASCII characters. */
+/** Encodes a protobuf string or message field of at most 127 ASCII characters. */
 const field = (number: number, text: string): string => String.fromCharCode(number * 8 + 2, text.length) + text;
 
 export const openApiV2 = {

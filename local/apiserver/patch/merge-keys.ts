@@ -1,17 +1,17 @@
 /**
- * Which lists of the built-in kinds a strategic merge patch merges instead of replacing, and by which member it tells
- * their items apart (the `patchStrategy` and `patchMergeKey` tags of k8s.io/api 1.34).
+ * The lists of built-in kinds that a strategic merge patch merges instead of replacing, and the keys that identify their items
+ * (the `patchStrategy` and `patchMergeKey` tags of k8s.io/api 1.34).
  */
 
 /** How the value at one place of an object is merged. */
 export interface MergeNode {
   /** Members that hold such lists somewhere below them; all others are merged or replaced by the common rules. */
   readonly members?: Readonly<Record<string, MergeNode>>;
-  /** For a list: the member that tells its items apart, or `values` where items are texts of which each is held once. */
+  /** For a list: the member that identifies its items, or `values` for a set of strings. */
   readonly list?: { readonly key: string } | "values";
   /** For such a list: how each item is merged. */
   readonly item?: MergeNode;
-  /** An item holds one of several alternatives; the patch says which keys remain (`retainKeys`). */
+  /** An item holds one of several alternatives, and the patch specifies which keys remain (`retainKeys`). */
   readonly retainKeys?: true;
 }
 

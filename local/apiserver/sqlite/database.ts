@@ -15,9 +15,9 @@ export interface Database {
   revision(): number;
   rows(): Iterable<Row>;
   /**
-   * Stores all changes, or none of them.
+   * Stores the changes atomically.
    *
-   * @throws DiskFullError when there is no room; the same changes may be tried again
+   * @throws DiskFullError if the disk is full; the same changes may be retried
    */
   store(changes: readonly Change[]): void;
   close(): void;

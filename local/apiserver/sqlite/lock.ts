@@ -26,7 +26,7 @@ export class StateInUseError extends Error {
 /** Locks are held for the blink of an eye by those who only look. */
 const lockTimeoutMs = 250;
 
-/** What this process holds. A database that nobody refers to is closed by the garbage collector, and its lock gone. */
+/** The locks of this process. The garbage collector would close an unreferenced database, which would release its lock. */
 const held = new Set<DatabaseSync>();
 
 /**

@@ -7,9 +7,9 @@ import type { Cancel, Clock } from "#kube/ports.ts";
  * deleted, which frees more space.
  */
 export interface Reserve {
-  /** Gives the room to whoever needs it. */
+  /** Frees the reserved space. */
   release(): void;
-  /** Takes the room, at once or as soon as the disk has it and as much besides, and calls back then. */
+  /** Reserves the space as soon as the disk has twice that much free, and then calls `done`. */
   refill(done: () => void): void;
   /** Leaves things as they are. */
   close(): void;

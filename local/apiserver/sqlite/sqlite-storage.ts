@@ -16,11 +16,11 @@ export interface DurableStorage extends Storage {
 
 export interface SqliteStorageOptions {
   readonly database: Database;
-  /** Changes of each resource that watches can resume from; those of an earlier process are not kept. */
+  /** How many changes per resource a watch can resume from. The history does not survive a restart. */
   readonly watchHistory: number;
   /** Calls back once, soon: all changes until then are committed together. */
   readonly soon: (commit: () => void) => void;
-  /** Room for the time when the disk is full. */
+  /** Space that is reserved for when the disk is full. */
   readonly reserve: Reserve;
 }
 

@@ -1,6 +1,6 @@
 import { getPath, isObject, type JsonObject } from "#apiserver/json.ts";
 
-/** Reading the fields of a built-in object that nobody has validated in depth. */
+/** Reads fields of built-in objects, which have not been fully validated. */
 
 /** The text at a dotted path, `""` where there is none. */
 export function text(object: unknown, path: string): string {

@@ -20,7 +20,7 @@ export interface DeleteOptions {
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string };
   /** Only rehearse. */
   readonly dryRun?: boolean;
-  /** `orphanDependents: false`, the old way to say Background: whoever uses it is told by 202 that the object is still there. */
+  /** `orphanDependents: false`, the deprecated form of Background. Such a request gets a 202 if the object still exists. */
   readonly tellsWaiting?: boolean;
 }
 
@@ -123,7 +123,7 @@ function graceOf(kind: Kind, old: StoredObject, options: DeleteOptions): number 
   return options.gracePeriodSeconds;
 }
 
-/** Finalizers with those of the garbage collector as the propagation policy wants them. */
+/** Returns the finalizers, with the garbage collector's finalizers adjusted to the propagation policy. */
 function collectionFinalizers(old: StoredObject, options: DeleteOptions): string[] {
   const present = old.metadata.finalizers ?? [];
   const policy =

@@ -91,7 +91,7 @@ export function patchedBody(apply: Patch, current: unknown): unknown {
   }
 }
 
-/** What cannot be read of the result is the fault of the patch, not of the request. */
+/** A result that cannot be decoded is reported as an invalid patch, not as a bad request. */
 function decodePatched(kind: Kind, patched: unknown): Decoded {
   try {
     return decodeObject(kind, copyBody(patched));

@@ -84,7 +84,7 @@ function readLimit(text: string | undefined): number {
   return limit === 0 ? Number.POSITIVE_INFINITY : limit;
 }
 
-/** Which state to list, and where to go on. */
+/** Returns the revision to list, and the position to resume from. */
 function readPage(context: Context, request: VerbRequest, limit: number): ContinueToken {
   const { query } = request;
   const current = context.storage.revision;
@@ -121,7 +121,7 @@ export function readVersion(text: string): number {
   return Number(text);
 }
 
-/** Items of built-in lists carry no type of their own, as on the real server. */
+/** Items of built-in lists have no apiVersion or kind, as on the real server. */
 const bare = new WeakMap<StoredObject, object>();
 
 function asListItem(kind: Kind, object: StoredObject): StoredObject {

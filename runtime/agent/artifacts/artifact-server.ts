@@ -26,7 +26,7 @@ export interface ArtifactHttpResponse {
   readonly code: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: AsyncIterable<Uint8Array> | string;
-  /** Always to be called when the body was sent, or is not wanted any more. */
+  /** Always call this after the body has been sent or is no longer needed. */
   close(): Promise<void>;
 }
 

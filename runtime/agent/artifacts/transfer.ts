@@ -42,8 +42,8 @@ export async function stage(
 }
 
 /**
- * Who stages, as one text for all attempts of the same work, also when each attempt is a Run of its own: the owner of
- * the Run (itself, if it has none) and what it is to do.
+ * Identifies who stages the inputs, by the Run's owner (or the Run itself) and its work. The result is the same for all
+ * attempts of the same work, even if each attempt is a separate Run.
  */
 function stagingOwner({ metadata, spec }: Run): string {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller)?.uid ?? metadata.uid;
@@ -82,7 +82,7 @@ function revealedBy(outputs: Readonly<Record<string, string>>, secrets: readonly
   return `${which} contains the value of a Secret, which anyone who can read Runs would see; write the value to a file instead`;
 }
 
-/** Too many, or a directory that was replaced by something else, are for the upload to refuse. */
+/** Counts the artifacts. The upload, not this function, rejects too many artifacts or a replaced directory. */
 async function countArtifacts(deps: AgentDeps, layout: RunLayout): Promise<number> {
   try {
     return (await deps.files.list(layout.artifacts, deps.artifactLimits.artifacts)).length;
@@ -93,7 +93,10 @@ async function countArtifacts(deps: AgentDeps, layout: RunLayout): Promise<numbe
   }
 }
 
-/** How long after its time limit a Run may go on storing artifacts, milliseconds: its end is written before the controller takes it away. */
+/**
+ * How long a Run may keep storing artifacts after its timeout, in milliseconds. Its result must be written before the
+ * controller takes the Run away.
+ */
 const afterLimitMs = silenceMs - 10_000;
 /** An agent that was restarted after that still tries for so long. */
 const leastMs = 5000;

@@ -26,7 +26,7 @@ export interface FunctionAnswer {
   readonly status?: number;
   readonly headers?: Readonly<Record<string, string | string[]>>;
   readonly body?: Buffer;
-  /** To be read once. Whoever stops reading ends the handler. */
+  /** Can be read only once. If the reader stops, the handler is cancelled. */
   readonly chunks?: AsyncGenerator<Buffer>;
   /** The chunks are arbitrary pieces of one body. Otherwise each chunk of `application/json` is one item. */
   readonly isRaw?: true;
@@ -34,7 +34,7 @@ export interface FunctionAnswer {
 
 /** Why a call has no answer. */
 export type CallFailure =
-  /** The body is not what its content type says. */
+  /** The body does not match its content type. */
   | "InvalidInput"
   /** The handler threw, or gave something that cannot be sent. */
   | "HandlerFailed"
@@ -42,7 +42,7 @@ export type CallFailure =
   | "TooManyCalls"
   /** There was no answer in time; the worker was ended. */
   | "CallTimeout"
-  /** The worker ended in the middle of the call, so nobody knows what it has done. */
+  /** The worker exited during the call, so the call may or may not have taken effect. */
   | "WorkerLost"
   /** The function takes no new calls. */
   | "Finalizing"

@@ -19,7 +19,7 @@ export interface PoolSettings {
 /** A process whose handler may still be loading. */
 export interface StartedWorker {
   readonly worker: Worker;
-  /** Ends the process with its group and resolves when they are gone. */
+  /** Stops the process and its group, and resolves when they have exited. */
   end(): Promise<void>;
 }
 
@@ -37,7 +37,7 @@ interface Waiting {
   readonly fail: (error: Error) => void;
 }
 
-/** Starts that fail one after the other before waiting calls are told. */
+/** The number of consecutive failed starts after which the waiting calls fail. */
 const startsBeforeGivingUp = 3;
 
 /**
@@ -57,7 +57,7 @@ export class WorkerPool {
   #busy = 0;
   /** Why new calls are rejected. */
   #refusal: string | undefined;
-  /** Why no worker may run any more. During a drain, workers still start for the calls that wait. */
+  /** Why workers may no longer run. During a drain, workers still start for the queued calls. */
   #closed: string | undefined;
 
   constructor(deps: PoolDeps) {
@@ -133,7 +133,7 @@ export class WorkerPool {
     this.#waiting.clear();
   }
 
-  /** Sends all workers away and resolves when their processes are gone. */
+  /** Stops all workers, and resolves when their processes have exited. */
   async end(): Promise<void> {
     this.close("the function has ended");
     for (const { worker } of this.#all) await worker.gone;
@@ -146,7 +146,7 @@ export class WorkerPool {
     return work;
   }
 
-  /** Also when it is late: a reader that stands still would never find out that its worker was ended. */
+  /** Also releases the worker at the call's timeout, because a stalled reader would never notice that its worker was stopped. */
   #release(taken: StartedWorker, free: Promise<void>, late: Promise<never>, cancelTimer: Cancel): void {
     let isReleased = false;
     const release = () => {

@@ -15,7 +15,7 @@ export class RestartBackoff {
   #lastCrashAt = 0;
   #cancelTimer: Cancel | undefined;
 
-  /** @param resume called when a delay is over */
+  /** @param resume called when a delay has elapsed */
   constructor(clock: Clock, resume: () => void) {
     this.#clock = clock;
     this.#resume = resume;

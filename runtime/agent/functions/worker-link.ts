@@ -16,9 +16,9 @@ export class WorkerLink implements Worker {
   readonly #reader: FrameReader;
   readonly #maxAnswerBytes: number;
   readonly #gone = Promise.withResolvers<string>();
-  /** Set when the worker is gone. */
+  /** Set when the worker is lost. */
   #loss: CallFailedError | undefined;
-  /** Messages that nobody has taken yet: the worker never has more than one under way. */
+  /** The unread message. A worker never has more than one message in flight. */
   #frame: Frame | undefined;
   #waiting: PromiseWithResolvers<Frame> | undefined;
   #memoryBytes = 0;
@@ -113,7 +113,7 @@ export class WorkerLink implements Worker {
     }
   }
 
-  /** The worker goes on when its reader asks for more, so nothing piles up, and an unread stream ends its handler. */
+  /** The worker continues only when the reader asks for more, so data never piles up. An abandoned stream cancels its handler. */
   async *#chunks(first: Frame, free: () => void): AsyncGenerator<Buffer> {
     let frame = first;
     try {

@@ -13,7 +13,7 @@ export class WorkerOutput {
   readonly #maskers: Record<OutputStream, Masker>;
   readonly #held: Record<OutputStream, Buffer> = { stdout: Buffer.alloc(0), stderr: Buffer.alloc(0) };
 
-  /** @param offset position of the first output of this agent in the log; it has to be beyond those of earlier ones */
+  /** @param offset the log position of this agent's first output, which must be after the output of previous agents */
   constructor(log: RunLog, offset: number) {
     this.#log = log;
     this.#offset = offset;

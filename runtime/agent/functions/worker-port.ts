@@ -8,7 +8,7 @@ import { WorkerLink } from "./worker-link.ts";
 /** A worker that is expected to connect. */
 export interface ExpectedWorker {
   readonly connected: Promise<WorkerLink>;
-  /** Nobody waits for it any more. */
+  /** Stops expecting the worker. */
   forget(): void;
 }
 
@@ -20,9 +20,9 @@ export interface WorkerPort {
   close(): void;
 }
 
-/** A worker says who it is with its first message. */
+/** How long a worker has to identify itself with its first message. */
 const helloMs = 5000;
-/** Connections of which nobody knows yet whose they are. */
+/** The maximum number of connections that have not identified themselves yet. */
 const maxStrangers = 64;
 
 /** Listens on a unix socket that only its owner may use. */

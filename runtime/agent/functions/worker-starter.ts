@@ -35,7 +35,7 @@ export interface StarterDeps {
   readonly signal: AbortSignal;
 }
 
-/** A worker has so long to end by itself when its connection closes. */
+/** How long a worker has to exit after its connection closes. */
 const endGraceMs = 1000;
 const retryMs = 50;
 

@@ -13,11 +13,11 @@ export interface KeeperDeps {
   readonly logger: Logger;
   readonly spool: LogSpool;
   readonly store: LogStore;
-  /** Room in the store for the logs of the namespace, compressed. */
+  /** The storage budget for the namespace's compressed logs. */
   readonly budgetBytes: number;
 }
 
-/** Uploads at a time; apart from those of artifacts, for which Runs wait. */
+/** The number of concurrent log uploads. This is separate from artifact uploads, which Runs wait for. */
 const uploads = 4;
 /** A log waits so long for its store, milliseconds. That bounds the spool when the store is down or slower than the Runs. */
 const uploadTimeoutMs = 600_000;
@@ -50,7 +50,7 @@ export class LogKeeper {
     }
   };
 
-  /** The attempt is over: its log is stored in the background. */
+  /** Stores the log of a finished attempt in the background. */
   keep(target: LogTarget, signal: AbortSignal): void {
     if (!this.#deps.spool.has(target)) return;
     const work = this.#store(target, signal)

@@ -14,12 +14,12 @@ import type { Service, ServiceLimits } from "./service.ts";
 export interface SeenService {
   /** Why a drain was asked for; undefined when none was. */
   readonly drain: string | undefined;
-  /** The Run says Finalizing. */
+  /** Whether the Run's phase is Finalizing. */
   readonly isFinalizing: boolean;
   readonly busy: number;
-  /** Since when nobody is connected; undefined while somebody is. */
+  /** When the last client disconnected. Undefined while a client is connected. */
   readonly aloneSince: number | undefined;
-  /** Since when nothing is at work; undefined while something is. */
+  /** When the last request finished. Undefined while a request is in progress. */
   readonly idleSince: number | undefined;
 }
 
@@ -50,9 +50,9 @@ const isOver = (since: number | undefined, ms: number | undefined, now: number) 
 export interface ServiceHostDeps {
   readonly clock: Clock;
   readonly limits: ServiceLimits;
-  /** Marks the Run Ready with its address; false when it is not ours any more. */
+  /** Marks the Run Ready with its address. Returns false if this agent no longer owns the Run. */
   readonly announce: () => Promise<boolean>;
-  /** Marks the Run Finalizing; false when it is not ours any more. */
+  /** Marks the Run Finalizing. Returns false if this agent no longer owns the Run. */
   readonly finalize: (message: string) => Promise<boolean>;
 }
 
@@ -81,12 +81,12 @@ export class ServiceHost {
     this.service = make(() => this.#look());
   }
 
-  /** Resolves when the service has come to its end by itself. */
+  /** Resolves when the service ends without being stopped. */
   get ended(): Promise<ServiceEnd> {
     return this.#ended.promise;
   }
 
-  /** @returns false when the Run is not ours any more */
+  /** @returns false if this agent no longer owns the Run */
   async open(): Promise<boolean> {
     await this.service.open();
     if (this.#isClosed || !(await this.#deps.announce())) return false;

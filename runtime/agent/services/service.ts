@@ -9,7 +9,7 @@ export interface Service {
   readonly connected: number;
   /** Puts everything in place. After a restart of the agent it finds again what was under way. */
   open(): Promise<void>;
-  /** Takes nothing new; what was accepted goes on. */
+  /** Rejects new requests. Accepted requests continue. */
   refuse(): void;
   /** Sends all clients away. Processes are ended by the attempt. */
   close(reason: string): void;
@@ -23,6 +23,6 @@ export interface Service {
 export interface ServiceLimits {
   /** Without a connected client. */
   readonly leaseMs?: number;
-  /** Without a request at work. */
+  /** The limit on the time without a request in progress. */
   readonly idleMs?: number;
 }

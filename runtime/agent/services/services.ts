@@ -12,7 +12,7 @@ import { Session } from "../sessions/session.ts";
 import type { Service } from "./service.ts";
 import { ServiceHost } from "./service-host.ts";
 
-/** How long a command of a session may take, in milliseconds, where neither session nor command say. */
+/** The timeout for a session's command in milliseconds, if neither the session nor the command sets one. */
 const defaultOperationMs = 300_000;
 const defaultQueueSize = 32;
 

@@ -167,7 +167,7 @@ export class FileOperations {
     return isInto ? `${to}/${posix.basename(from)}` : to;
   }
 
-  /** Resolves a path that is removed or renamed. A link stands for itself there, not for its target. */
+  /** Resolves a path that is being removed or renamed. A link at the end of the path is not followed. */
   #entry(path: string): Promise<string> {
     if (posix.basename(path) === "..")
       throw new InvalidOperationError(`${quote(path)} ends with ".."; name the directory itself`);

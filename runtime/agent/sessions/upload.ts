@@ -46,7 +46,7 @@ export class Upload {
     }
   }
 
-  /** Nobody reads any more. */
+  /** Called when the reader has stopped reading. */
   close(): void {
     this.#isClosed = true;
     this.#piece?.done();

@@ -1,4 +1,7 @@
-/** What Runs with `shared` leave running lives until their workspace gets a TTL, which says that its users are through, or goes. */
+/**
+ * Processes that Runs with `shared` leave behind keep running until their workspace is deleted or gets a TTL, which signals
+ * that its users have finished.
+ */
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { persistentWorkspaces } from "#api/resources.ts";

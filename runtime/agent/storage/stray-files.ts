@@ -7,7 +7,10 @@ import { isTransientApiError } from "../attempts/run-status-writer.ts";
 import type { AgentDeps } from "../deps.ts";
 import { patiently } from "../retry.ts";
 
-/** How soon files that could not go yet are looked at again, in milliseconds: they only take room. */
+/**
+ * How soon to recheck files that could not be removed yet, in milliseconds. This is not urgent, because they only use disk
+ * space.
+ */
 const againMs = 60_000;
 
 /** Directories that are looked at together: more than a Pod ever has, unless a program made them up. */
@@ -64,7 +67,10 @@ async function removeEnded(strays: ReadonlySet<string>, deps: AgentDeps, signal:
   return kept.size;
 }
 
-/** Those of some Runs that are not over. In pages: an agent has little memory, and a queue may be long. */
+/**
+ * Returns which of the given Runs are unfinished. It lists in pages, because an agent has little memory and the queue may be
+ * long.
+ */
 async function unfinishedOf(
   uids: ReadonlySet<string>,
   { client, clock, random, self }: AgentDeps,

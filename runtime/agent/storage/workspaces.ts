@@ -16,7 +16,7 @@ import type { AgentDeps } from "../deps.ts";
 /** What the agent knows of the workspaces that are bound to its Pod. */
 export interface WorkspaceView {
   get(name: string): PersistentWorkspace | undefined;
-  /** Whether a Run that has not ended, at work here or assigned to this Pod, refers to the workspace. */
+  /** Whether an unfinished Run that is running here, or is assigned to this Pod, references the workspace. */
   isReferenced(name: string): boolean;
 }
 
@@ -67,7 +67,7 @@ export class Workspaces {
 
   /**
    * Runs one preparation at a time for each workspace.
-   * @param prepare gets a function that tells whether any Run has used the workspace before
+   * @param prepare receives a function that returns whether any Run has used the workspace before
    */
   async prepare(
     workspace: PersistentWorkspace,
@@ -88,11 +88,11 @@ export class Workspaces {
   }
 
   /**
-   * Whether a Run has used it. That the workspace was referred to, which `lastUsedTime` tells, is not enough: the Run may
-   * have ended before it began. Only a Run that was claimed here and has ended proves it, when this process has seen none.
+   * Whether a Run has used the workspace. `lastUsedTime` shows only that a Run referenced it, and that Run may have ended
+   * before it started. If this process has seen no Run, the only proof is a finished Run that was claimed here.
    *
-   * Without `lastUsedTime` a directory that is not there is new: most are, and nothing is asked for them. One that is there is
-   * about to be emptied, so it is looked at closely: the controller may not have written yet that it was used.
+   * Without `lastUsedTime`, a missing directory is treated as new, which is the common case and needs no request. An existing
+   * directory is about to be emptied, so it is checked carefully: the controller may not have recorded its use yet.
    */
   async #wasUsed({ metadata, status }: PersistentWorkspace, isThere: boolean): Promise<boolean> {
     if (this.#used.has(metadata.uid)) return true;

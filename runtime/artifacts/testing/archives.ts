@@ -11,7 +11,7 @@ export interface RawEntry {
   readonly content?: string | Uint8Array;
   readonly mode?: number;
   readonly linkpath?: string;
-  /** What the header says, whatever the content is. */
+  /** The size in the header, regardless of the actual content. */
   readonly size?: number;
   /** Put the path into an extended header, as archivers do with long ones. */
   readonly pax?: boolean;

@@ -1,4 +1,7 @@
-/** Adapter: what cgroup v2 and /proc tell of memory (Documentation/admin-guide/cgroup-v2.rst of Linux). All sizes are bytes. */
+/**
+ * Adapter: reads memory statistics from cgroup v2 and /proc (Linux: Documentation/admin-guide/cgroup-v2.rst). All sizes are in
+ * bytes.
+ */
 import { readFileSync } from "node:fs";
 
 /** Empty when there is no such file. */

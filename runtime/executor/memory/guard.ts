@@ -1,6 +1,6 @@
 /**
- * Ends the largest execution shortly before the kernel would end the whole container. It has to look again and again: the thresholds that
- * the kernel tells of (`memory.high`, pressure) are set by writing to the cgroup, which a container may not.
+ * Kills the largest execution shortly before the kernel would kill the whole container. It must poll, because the kernel's
+ * notifications (`memory.high`, pressure) are configured by writing to the cgroup, which a container may not do.
  */
 import type { Cancel, Clock } from "#kube/ports.ts";
 import { membersOf } from "#runtime/executor/kill.ts";
@@ -27,7 +27,7 @@ const releaseMs = 1000;
 /** Starts to look; {@link Memory.stop} ends that. */
 export function guardedMemory(world: GuardWorld): Memory {
   const { clock, processes } = world;
-  /** Executions at work: whether they were killed here. */
+  /** For each running execution, whether this guard has killed it. */
   const killed = new Map<string, boolean>();
   let cancel: Cancel | undefined;
   let quietUntil = 0;

@@ -2,7 +2,7 @@ import type { ExecutionId } from "#runtime/executor-client.ts";
 
 /** The memory of one execution, from before its start to its end. */
 export interface MemoryAccount {
-  /** Processes that `start` makes before it returns are those of the execution. */
+  /** Processes that `start` creates before it returns belong to the execution. */
   within<T>(start: () => T): T;
   /** Whether it came to that end for the memory that it took. */
   ranOut(end: { readonly exitCode?: number; readonly signal?: string }): boolean;

@@ -14,7 +14,10 @@ import { places } from "#stores/descriptors.ts";
 /** Where an artifact can be read, or why nowhere. */
 export type Readers = { readonly pods: readonly string[] } | { readonly problem: string };
 
-/** A reader is asked for so long, and has so long to start; milliseconds. A download that outlasts it asks again and goes on. */
+/**
+ * How long a reader Pod is requested for, and how long it has to start, in milliseconds. A longer download requests it again
+ * and resumes.
+ */
 const readerMs = 600_000;
 const readerStartMs = 120_000;
 

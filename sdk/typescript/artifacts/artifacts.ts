@@ -97,7 +97,7 @@ async function refuseExisting({ files }: ArtifactsDeps, path: string, { overwrit
   throw new ArtifactNotReadableError(`${path} already exists; choose another file, or overwrite it`);
 }
 
-/** Asks one Pod after the other until everything is there, or nothing comes any more. */
+/** Tries each Pod in turn until the download is complete or stops making progress. */
 async function receive(
   deps: ArtifactsDeps,
   entry: ArtifactEntry,

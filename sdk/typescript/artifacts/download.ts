@@ -4,7 +4,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 /** The files of a download; the adapter is `download-files.ts`. */
 export interface DownloadFiles {
   exists(path: string): Promise<boolean>;
-  /** The unfinished file of a download to `path`, with what an earlier try has left. `tag` tells contents apart. */
+  /** Opens the partial file for a download to `path`, including data from an earlier attempt. `tag` identifies the contents. */
   openPartial(path: string, tag: string): Promise<PartialFile>;
 }
 
@@ -75,8 +75,8 @@ export class Download {
   }
 
   /**
-   * Checks the digest of a complete download.
-   * @returns false when bytes of an earlier try were wrong: they are removed, and receiving begins anew
+   * Verifies the digest of a complete download.
+   * @returns false if data from an earlier attempt was wrong; it is then discarded, and the download starts again
    */
   async verify(): Promise<boolean> {
     const digest = `sha256:${this.#hash.digest("hex")}`;

@@ -13,7 +13,7 @@ const reconnectTimeoutMs = 120_000;
 export interface FollowDeps {
   readonly clock: Clock;
   readonly random: Random;
-  /** Told once for each time that the log is away: when opening it again at once did not help, and further tries follow. */
+  /** Called once per outage, when an immediate reconnect has failed and more attempts will follow. */
   readonly onTrouble?: (error: Error) => void;
 }
 

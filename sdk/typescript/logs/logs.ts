@@ -15,7 +15,7 @@ export type { LogItem, LogSnapshot };
 
 /** What to read of a Run's log. */
 export interface RunLogOptions {
-  /** Goes on until the Run has ended. */
+  /** Whether to follow the log until the Run has finished. */
   readonly follow?: boolean | undefined;
   /** How many of the newest records, 1 to 500; default 100. Without effect when there is a cursor. */
   readonly tailLines?: number | undefined;
@@ -37,9 +37,9 @@ export interface Logs {
 
 export interface LogRequest {
   /**
-   * The records, oldest first; with `follow` as they are printed, until the Run has ended. A broken connection is
-   * opened again where it broke. Rejects, or throws later, with the StatusError that says why there is no (more) log.
-   * What is followed holds a connection until it was read to its end, its iterator was closed, or the signal is aborted.
+   * Yields the records, oldest first. With `follow`, it yields them as they are printed until the Run has finished, and resumes
+   * after a broken connection. If the log is unavailable, it rejects or later throws a StatusError. A followed log holds a
+   * connection until it ends, its iterator is closed, or the signal is aborted.
    */
   stream(signal?: AbortSignal): Promise<AsyncIterable<LogItem>>;
   /**
@@ -114,7 +114,7 @@ function requestOf(path: string, options: RunLogOptions, signal?: AbortSignal, a
   return { method: "GET", path, query, ...(signal && { signal }), ...(accept && { accept }) };
 }
 
-/** @param next of a snapshot after a cursor, which has at most 1 MiB: the next one goes on */
+/** @param next fetches the next page, because a snapshot after a cursor has at most 1 MiB */
 async function* pages(
   first: LogSnapshot,
   next: ((cursor: string) => Promise<LogSnapshot>) | undefined,

@@ -24,7 +24,7 @@ export interface ConnectionDeps {
   readonly clock: Clock;
   readonly random: Random;
   open(signal: AbortSignal): Promise<MessageSocket>;
-  /** Why the Run takes no connections any more; undefined while it does. */
+  /** Returns why the Run no longer accepts connections, or undefined if it still does. */
   whyOver(): Promise<string | undefined>;
 }
 
@@ -60,7 +60,7 @@ export class SessionConnection {
     await this.connected.finally(() => signal?.removeEventListener("abort", abort));
   }
 
-  /** Begins an operation; without content it goes on with one that is there. */
+  /** Starts an operation. Without content, it attaches to an existing operation. */
   begin(id: string, content: SessionOperation | undefined): RemoteOperation {
     const operation = new RemoteOperation(
       id,
@@ -104,7 +104,7 @@ export class SessionConnection {
     return [...this.#operations.values()];
   }
 
-  /** Leaves; what runs there goes on. */
+  /** Disconnects. Running operations continue in the session. */
   close(): void {
     this.#end(new SessionEndedError("this client has closed its connection to the session"));
     this.#socket?.close();

@@ -25,7 +25,7 @@ export class RemoteInput {
   #current: Piece | undefined;
   #isOpen = false;
   #isClosed = false;
-  /** Somebody else has sent before: how much is asked first. */
+  /** Whether another client has already sent input, in which case the current offset must be requested first. */
   #isForeign: boolean;
   #last: Promise<void> = Promise.resolve();
 
@@ -35,7 +35,7 @@ export class RemoteInput {
     this.#send = send;
   }
 
-  /** Resolves when the other side has it, or the operation is over. Calls keep their order, also when nobody waits in between. */
+  /** Resolves when the server has the data, or the operation has ended. Calls stay in order even if they are not awaited. */
   write(data: Uint8Array): Promise<void> {
     for (let at = 0; at < data.byteLength; at += pieceBytes) this.#add(data.subarray(at, at + pieceBytes), false);
     return this.#last;
@@ -46,7 +46,10 @@ export class RemoteInput {
     return this.#last;
   }
 
-  /** Sends all of a source and the end; of an operation that is over the rest is not read. @throws what the source does */
+  /**
+   * Sends a whole source and then closes the input. If the operation ends first, the rest is not read. @throws the source's
+   * error
+   */
   async feed(source: Content): Promise<void> {
     for await (const piece of typeof source === "string" || source instanceof Uint8Array ? [source] : source) {
       await this.write(bytesOf(piece));
@@ -61,12 +64,12 @@ export class RemoteInput {
     this.#say();
   }
 
-  /** The connection is gone. */
+  /** Called when the connection is lost. */
   interrupt(): void {
     this.#isOpen = false;
   }
 
-  /** The operation is over: nobody reads any more. */
+  /** Called when the operation has ended and no more input is read. */
   close(): void {
     this.#isOpen = false;
     this.#current?.taken();

@@ -16,7 +16,7 @@ type Send = (message: ClientMessage, data?: Uint8Array) => void;
 /** One operation of a session as its client sees it, across connections. */
 export class RemoteOperation {
   readonly id: string;
-  /** Undefined for one that somebody else began. */
+  /** Undefined if another client started the operation. */
   readonly content: SessionOperation | undefined;
   readonly input: RemoteInput;
   /** How it ended. @throws OperationFailedError, or what ended the session */
@@ -36,7 +36,7 @@ export class RemoteOperation {
   #isAbandoned = false;
   #unacknowledged = { bytes: 0, pieces: 0 };
 
-  /** @param onOver called when nothing more is to be said or heard of it */
+  /** @param onOver called when the operation has no more messages to send or receive */
   constructor(id: string, content: SessionOperation | undefined, send: Send, onOver: () => void) {
     this.#onOver = onOver;
     this.id = id;
@@ -53,7 +53,7 @@ export class RemoteOperation {
     return this.#isOver;
   }
 
-  /** Begins it, or goes on with it on a new connection. */
+  /** Starts the operation, or resumes it on a new connection. */
   begin(): void {
     const { id } = this;
     // What was given up must not begin after all, should the server never have heard of it.
@@ -65,12 +65,15 @@ export class RemoteOperation {
     if (this.#isCancelled) this.#send({ type: "cancel", id });
   }
 
-  /** It was cancelled, perhaps into a broken line: each new connection is told again. */
+  /** Records a cancellation. It may have been sent on a broken connection, so it is repeated on each new connection. */
   noteCancel(): void {
     this.#isCancelled = true;
   }
 
-  /** It fails for its caller at once. The line goes on with it until the server has ended it, and may forget it. */
+  /**
+   * Fails the operation for its caller immediately. The connection keeps tracking it until the server has ended it and may
+   * forget it.
+   */
   abandon(why: unknown): void {
     if (this.#isOver || this.#isAbandoned) return;
     this.#isAbandoned = true;
@@ -124,7 +127,7 @@ export class RemoteOperation {
     this.#end.reject(error);
   }
 
-  /** What it prints, in order, until it is over. To be read once; who reads slowly slows it down. */
+  /** Yields the output in order until the operation ends. It can be read only once, and reading slowly slows down the command. */
   async *output(): AsyncGenerator<OutputPiece> {
     this.#isRead = true;
     try {

@@ -53,7 +53,7 @@ export interface OutputPiece {
   readonly stream: "stdout" | "stderr";
   /** The bytes of the chunk. */
   readonly data: Buffer;
-  /** Output before this piece is missing: another client read it, or it came from a background command that nobody read. */
+  /** Set if output before this chunk is missing, because another client read it or it came from an unread background command. */
   readonly afterGap?: true;
 }
 

@@ -37,7 +37,7 @@ export function watchGates(
   informer.start(signal);
 }
 
-/** Those that wait, by what tells each from all others. */
+/** Returns the waiting gates by a unique key. */
 function gatesOf(run: WorkflowRun | undefined): Map<string, Gate> {
   const all = Object.entries(run?.status?.jobs ?? {}).flatMap(([job, { steps = [], attempt }]) =>
     steps.flatMap(({ name: step, phase, message = "" }) =>

@@ -48,7 +48,7 @@ export async function* readWorkflowLog(
   }
 }
 
-/** A log that cannot be read is told in its place: the others are there. */
+/** If a step's log cannot be read, yields a message instead, so that the other logs are still shown. */
 async function* readStepLog(
   { runName, path, attempt, unconfirmed }: StepRun,
   context: ClientContext,

@@ -30,7 +30,7 @@ export interface StepRun {
 export interface StepRuns {
   /** In the order of the jobs, of the attempts of each, and of the steps. */
   readonly steps: readonly StepRun[];
-  /** Attempts that have run and have no Run any more, in words. */
+  /** Descriptions of the attempts whose Runs no longer exist. */
   readonly gone: readonly string[];
 }
 
@@ -102,7 +102,7 @@ const groupOf = (id: string): string => id.split(".", 1)[0] ?? id;
 
 const indexOf = (id: string): number => (id.includes(".") ? Number(id.slice(id.indexOf(".") + 1)) : -1);
 
-/** Each job with its instances behind it. An instance may be one that its matrix does not have any more. */
+/** Returns each job followed by its instances, which may include instances that are no longer in its matrix. */
 function jobIds(ids: readonly string[]): string[] {
   const groups = new Set(ids.map(groupOf));
   const known = [...new Set(ids)];

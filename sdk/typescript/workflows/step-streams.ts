@@ -4,7 +4,7 @@ import type { ClientContext } from "#sdk/context.ts";
 import { type StepRun, stepRuns } from "./step-runs.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
-/** The same for steps that run one after the other: those of a job, or of one job in the Workflow that it uses. */
+/** A key that sequential steps share: the steps of a job, or of one job in the Workflow that it uses. */
 const chainOf = ({ job, path }: StepRun): string => [job, ...path.slice(1, -1)].join("/");
 
 /**

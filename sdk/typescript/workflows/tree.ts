@@ -14,7 +14,7 @@ export interface TreeOptions {
   readonly color?: boolean;
   /** Columns of the terminal; longer lines are cut. Without it nothing is cut. */
   readonly width?: number;
-  /** Lines that there is room for. A longer tree shows what has failed or is at work, and counts the rest. */
+  /** The number of available lines. A longer tree shows failed and running nodes, and counts the rest. */
   readonly height?: number;
   /** Order of the jobs; default the order in which they started. */
   readonly order?: readonly string[];
@@ -56,8 +56,8 @@ export function renderRun(run: Run, options: Omit<TreeOptions, "order" | "used">
 }
 
 /**
- * @param first what stands before the line of the node itself
- * @param rest what stands before all lines below it
+ * @param first the prefix of the node's own line
+ * @param rest the prefix of all lines below it
  */
 function renderNode(node: TreeNode, first: string, rest: string, options: TreeOptions): string[] {
   const [sign, color] = signs[node.phase];
@@ -77,7 +77,7 @@ function renderNode(node: TreeNode, first: string, rest: string, options: TreeOp
   ];
 }
 
-/** Lines of a message that are shown; most end with what a program said last, and that is what people look for. */
+/** How many lines of a message are shown. Most messages end with the program's last output, which is what users look for. */
 const maxMessageLines = 12;
 
 function messageLines(message: string): string[] {

@@ -104,7 +104,7 @@ function entry(bytes: Buffer, encoding: "utf8" | "base64"): JsonObject {
   return result;
 }
 
-/** Seconds since the epoch that RFC 3339 can say. */
+/** The range that RFC 3339 can represent, in seconds since the epoch. */
 const years = { first: Date.parse("0000-01-01T00:00:00Z") / 1000, end: Date.UTC(10_000, 0) / 1000 };
 
 /** A time without seconds is none. */
@@ -117,7 +117,7 @@ function decodeTime(bytes: Buffer): string | undefined {
   return `${new Date(time * 1000).toISOString().slice(0, 19)}Z`;
 }
 
-/** 1 says which of the two counts: 0 the number in 2, 1 the text in 3. */
+/** Field 1 selects the variant: 0 for the number in field 2, and 1 for the string in field 3. */
 function decodeIntOrString(bytes: Buffer): number | string {
   const fields = new Map([...readFields(bytes)].map(({ number, value }) => [number, value]));
   if (fields.get(1) === 1n) return asBytes(fields.get(3) ?? Buffer.alloc(0)).toString("utf8");
