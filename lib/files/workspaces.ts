@@ -53,7 +53,7 @@ export async function prepareWorkspace(
   }
 
   if (await owner.used(found !== undefined)) {
-    if (found?.kind !== "no longer exists") throw new WorkspaceLostError(lost(layout, "is gone"));
+    if (found?.kind !== "Directory") throw new WorkspaceLostError(lost(layout, "no longer exists"));
     // A link or file where our directory belongs.
     if (isFilesError(marker)) throw marker;
     if (marker !== undefined)

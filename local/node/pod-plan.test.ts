@@ -73,14 +73,14 @@ const failures: Record<string, { change: (pod: Pod) => void; want: PlanFailure["
       made.spec.volumes = [{ name: "disk", nfs: { server: "x" } }];
     },
     want: "UnsupportedVolume",
-    says: "not nfs",
+    says: "does not support nfs",
   },
   "a Secret of the template's own is refused": {
     change: (made) => {
       made.spec.volumes = [{ name: "mine", secret: { secretName: "x" } }];
     },
     want: "UnsupportedVolume",
-    says: "not secret",
+    says: "does not support secret",
   },
   "a directory of a node as workspace is refused": {
     change: (made) => {

@@ -193,8 +193,8 @@ const hostile: Record<string, { archive: Buffer; message: RegExp; tree?: TreeLim
     message: /is of type Unsupported/,
   },
   "a sparse file": { archive: tarGz({ path: "s", type: "SparseFile" }), message: /is of type SparseFile/ },
-  "a file twice": { archive: tarGz(file("a", "1"), file("a", "2")), message: /has "a" twice/ },
-  "a directory twice": { archive: tarGz(directory("a"), directory("a")), message: /has "a" twice/ },
+  "a file twice": { archive: tarGz(file("a", "1"), file("a", "2")), message: /contains "a" twice/ },
+  "a directory twice": { archive: tarGz(directory("a"), directory("a")), message: /contains "a" twice/ },
   "a file where a directory is": { archive: tarGz(file("a/b"), file("a")), message: /a: .*exists/ },
   "a directory where a file is": { archive: tarGz(file("a"), file("a/b")), message: /a\/b: / },
   "a file with a slash at its end, which is a directory": {

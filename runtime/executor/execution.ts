@@ -45,7 +45,7 @@ const leftoverKillGraceMs = 2000;
 /** How long to wait for the end of the output after all known processes have exited. */
 const residueMs = 200;
 /**
- * More than the kernel can buffer in two pipes or sockets, so the remaining output can be read in one step after all writers
+ * More than the kernel can buffer in two pipes or sockets, so the remaining output can be read in one call after all writers
  * have exited.
  */
 const residueBytes = 1024 * 1024;

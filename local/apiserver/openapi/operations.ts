@@ -27,12 +27,12 @@ const listing = [
   query("resourceVersion", "The resource version to list at, or to start watching from."),
   query("resourceVersionMatch", "`Exact` or `NotOlderThan`."),
   query("watch", "Stream changes.", "boolean"),
-  query("How long the watch lasts, in seconds.", "Ends a watch.", "integer"),
+  query("timeoutSeconds", "How long the watch lasts, in seconds.", "integer"),
   query("allowWatchBookmarks", "Periodically send bookmark events with the current resource version.", "boolean"),
 ];
 const deleting = [
   query("dryRun", "`All` validates the request without deleting anything."),
-  query("How long the object has to terminate, in seconds.", "Time to end.", "integer"),
+  query("gracePeriodSeconds", "How long the object has to terminate, in seconds.", "integer"),
   query("propagationPolicy", "`Background`, `Foreground` or `Orphan`."),
 ];
 
