@@ -1,4 +1,3 @@
-import type { TlsMaterial } from "#kube/transport.ts";
 import { type Dispatcher, Pool } from "undici";
 import { type CallLimit, callLimit } from "#kube/call-limit.ts";
 import { statusError } from "#kube/http-status.ts";
@@ -6,6 +5,7 @@ import { jsonLines } from "#kube/json-lines.ts";
 import { type Clock, type Logger, type Random, sleep } from "#kube/ports.ts";
 import { throughProxy } from "#kube/proxy.ts";
 import { type StreamedAnswer, streamedAnswer } from "#kube/streamed-answer.ts";
+import type { TlsMaterial } from "#kube/transport.ts";
 import {
   type ApiRequest,
   type MessageSocket,

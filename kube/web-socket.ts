@@ -2,8 +2,8 @@ import type { createConnection } from "node:net";
 import type { Duplex } from "node:stream";
 import { WebSocket } from "ws";
 import { statusError } from "#kube/http-status.ts";
-import type { TlsMaterial } from "#kube/transport.ts";
 import { throughProxy } from "#kube/proxy.ts";
+import type { TlsMaterial } from "#kube/transport.ts";
 import { type MessageSocket, SocketClosedError, TransportError } from "#kube/transport.ts";
 
 /** Messages that wait for their reader before the sender is held up. */

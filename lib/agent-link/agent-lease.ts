@@ -56,7 +56,8 @@ export async function publishEndpoint(
 /** @throws Error if the agent has not published its endpoint yet */
 export async function publishedEndpoint(client: Client, { namespace, name, uid }: AgentPod): Promise<RunEndpoint> {
   const lease = await orNothing(client.of(leases).get({ namespace, name }));
-  const endpointJson = lease?.spec?.holderIdentity === uid ? lease.metadata.annotations?.[annotations.endpoint] : undefined;
+  const endpointJson =
+    lease?.spec?.holderIdentity === uid ? lease.metadata.annotations?.[annotations.endpoint] : undefined;
   if (endpointJson === undefined) throw new Error(`the agent of Pod ${name} has not published its address yet`);
   return JSON.parse(endpointJson) as RunEndpoint;
 }

@@ -1,7 +1,7 @@
-import type { GitCredentials } from "./port.ts";
 import { expect, test } from "vitest";
 import { MissingReferenceError } from "#runtime/references/port.ts";
 import { gitCredentials, secretsOf } from "./credentials.ts";
+import type { GitCredentials } from "./port.ts";
 
 const https = "https://example.com/a";
 const ssh = "ssh://git@example.com/a";

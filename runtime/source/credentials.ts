@@ -1,7 +1,7 @@
-import type { GitCredentials } from "#runtime/source/port.ts";
 import { isUtf8 } from "node:buffer";
 import { MissingReferenceError, type ReferenceData } from "#runtime/references/port.ts";
 import { parseGitUrl } from "#runtime/source/git-url.ts";
+import type { GitCredentials } from "#runtime/source/port.ts";
 
 /** The username to send with a token. Services that issue tokens accept any name. */
 const anyUser = "git";

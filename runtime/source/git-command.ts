@@ -1,5 +1,5 @@
-import type { GitCredentials } from "#runtime/source/port.ts";
 import type { GitUrl } from "#runtime/source/git-url.ts";
+import type { GitCredentials } from "#runtime/source/port.ts";
 
 /** How git is called, as data: nothing of the machine's or the user's configuration counts, and nothing can be prompted for. */
 

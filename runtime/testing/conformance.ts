@@ -2,13 +2,14 @@
  * What any Runtime Server must do, as checks that run against its socket. A custom server is tested with
  * {@link runConformance}; the built-in executor and the simulated one pass the same list in their tests.
  */
-import type { Check, Subject } from "#runtime/testing/conformance-check.ts";
+
 import { mkdirSync } from "node:fs";
 import { type Clock, sleep } from "#kube/ports.ts";
 import { systemClock } from "#kube/system-clock.ts";
 import type { ExecutorClient } from "#runtime/executor-client.ts";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
 import { cancelChecks } from "#runtime/testing/conformance-cancel.ts";
+import type { Check, Subject } from "#runtime/testing/conformance-check.ts";
 import { executeChecks } from "#runtime/testing/conformance-execute.ts";
 import { watchChecks } from "#runtime/testing/conformance-watch.ts";
 import { writeShellProgram } from "#runtime/testing/shell-program.ts";
@@ -60,7 +61,12 @@ export function shellSubject(client: ExecutorClient, directory: string): Subject
       const ids = { runUid: id.runUid ?? `conformance-${unique}-${number}`, attempt: id.attempt ?? 1 };
       const common = { ...ids, bootId, workingDir: checkDirectory, env: {} };
       if (program.startFailure !== undefined) return { ...common, args: [`${checkDirectory}/no-such-program`] };
-      return { ...common, interpreter: ["sh"], script: writeShellProgram(`${checkDirectory}/program`, program), args: [] };
+      return {
+        ...common,
+        interpreter: ["sh"],
+        script: writeShellProgram(`${checkDirectory}/program`, program),
+        args: [],
+      };
     },
   };
 }

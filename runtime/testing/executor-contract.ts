@@ -1,5 +1,5 @@
 /** The contract tests of {@link ExecutorClient}, for every adapter. Imported by tests only. */
-import type { Subject } from "#runtime/testing/conformance-check.ts";
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -10,6 +10,7 @@ import {
   ExecutorUnavailableError,
 } from "#runtime/executor-client.ts";
 import { checks } from "#runtime/testing/conformance.ts";
+import type { Subject } from "#runtime/testing/conformance-check.ts";
 import { eventsOf, exitOf, until } from "#runtime/testing/conformance-tools.ts";
 
 export interface ContractSubject extends Subject {

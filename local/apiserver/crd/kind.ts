@@ -1,4 +1,3 @@
-import type { SchemaNode } from "./schema-node.ts";
 import { type FieldError, noField } from "../field-errors.ts";
 import { fieldReader, keep } from "../kinds/define.ts";
 import { encodeOnce } from "../kinds/encode-once.ts";
@@ -8,6 +7,7 @@ import { evaluateRules, rulesBlockedBy } from "./evaluate.ts";
 import { validateListTypes } from "./list-types.ts";
 import { prune } from "./prune.ts";
 import { compileSchema } from "./schema.ts";
+import type { SchemaNode } from "./schema-node.ts";
 import type { CustomResourceDefinitionSpec, CustomResourceVersion } from "./types.ts";
 import { childPath, validateNode } from "./validate.ts";
 

@@ -1,4 +1,3 @@
-import type { SchemaNode } from "./schema-node.ts";
 import { copyJson, deepFreeze } from "#kube/json.ts";
 import { describeAll, type FieldError } from "../field-errors.ts";
 import { celTypeOf } from "./cel-type.ts";
@@ -6,6 +5,7 @@ import { compileChecks } from "./checks.ts";
 import { applyDefaults } from "./default.ts";
 import { prune } from "./prune.ts";
 import { compileRules } from "./rules.ts";
+import type { SchemaNode } from "./schema-node.ts";
 import type { SchemaSource } from "./types.ts";
 import { validateNode } from "./validate.ts";
 

@@ -21,7 +21,9 @@ export function inOrder(
   const positionIn = (list: readonly unknown[], item: unknown): number =>
     list.findIndex((candidate) => jsonEqual(candidate, identity(item)));
   const old = before.map(identity);
-  const known = items.filter((item) => positionIn(wanted, item) >= 0).sort((a, b) => positionIn(wanted, a) - positionIn(wanted, b));
+  const known = items
+    .filter((item) => positionIn(wanted, item) >= 0)
+    .sort((a, b) => positionIn(wanted, a) - positionIn(wanted, b));
   const others = items.filter((item) => positionIn(wanted, item) < 0);
 
   const result: unknown[] = [];

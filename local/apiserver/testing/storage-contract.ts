@@ -105,7 +105,9 @@ export function describeStorage(create: (historyLength: number) => Storage): voi
         if (last === undefined) return;
         const position = { namespace: last.metadata.namespace ?? "", name: last.metadata.name };
         const rest = state.objects.slice(state.objects.indexOf(last) + 1);
-        expect(storage.count("things", undefined, position)).toBe([...storage.list("things", undefined, position)].length);
+        expect(storage.count("things", undefined, position)).toBe(
+          [...storage.list("things", undefined, position)].length,
+        );
         expect(storage.count("things", "a", position)).toBe([...storage.list("things", "a", position)].length);
         expect([...(listAt(storage, "things", undefined, state.revision, position) ?? [])]).toEqual(rest);
       }),

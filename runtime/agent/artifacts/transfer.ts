@@ -8,8 +8,8 @@ import { FilesError } from "#files/port.ts";
 import { hasNoResults, readOutputsFile } from "#files/runs.ts";
 import type { AttemptEvent } from "#machines/attempt.ts";
 import { collectArtifacts } from "#runtime/artifacts/collect.ts";
-import { withStallTimeout } from "#runtime/artifacts/stall-timeout.ts";
 import { ArtifactInputError, stageInputs } from "#runtime/artifacts/stage.ts";
+import { withStallTimeout } from "#runtime/artifacts/stall-timeout.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
 import { revealing } from "#runtime/outputs/revealing.ts";
@@ -143,7 +143,10 @@ export async function upload(
   };
   try {
     const refs = await whileStoreIsDown(deps, run, signal, () =>
-      pools.transfer.run((hold) => collectArtifacts(deps.files, stallGuarded(deps, run, signal, hold), request), signal),
+      pools.transfer.run(
+        (hold) => collectArtifacts(deps.files, stallGuarded(deps, run, signal, hold), request),
+        signal,
+      ),
     );
     return { type: "UPLOADED", artifactRefs: [...refs] };
   } catch (thrown) {

@@ -60,7 +60,9 @@ async function answer(
     id: String(id),
     body,
     ...(contentType !== undefined && { contentType }),
-    ...(httpTarget !== undefined && { request: { ...httpTarget, method: request.method ?? "GET", ...handlerHeaders(request) } }),
+    ...(httpTarget !== undefined && {
+      request: { ...httpTarget, method: request.method ?? "GET", ...handlerHeaders(request) },
+    }),
   };
   const statusOf = (error: unknown) => callStatus(error, (text) => callable.mask(text));
   try {

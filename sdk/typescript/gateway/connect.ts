@@ -107,7 +107,9 @@ export function connectGateway(options: GatewayOptions): GatewayClient {
       whyOver: () => tasks.ask({ method: "GET", path }).then((now) => (isOpen(now) ? undefined : whyEnded(now))),
     });
     await connection.whenConnected(signal);
-    return Object.assign(new ConnectedSession(connection, random, () => tasks.ask({ method: "DELETE", path })), { name });
+    return Object.assign(new ConnectedSession(connection, random, () => tasks.ask({ method: "DELETE", path })), {
+      name,
+    });
   }
 
   return {

@@ -1,4 +1,3 @@
-import type { OutputPiece } from "./sandbox.ts";
 import type {
   CommandOperation,
   OperationInfo,
@@ -11,7 +10,7 @@ import type { SessionConnection } from "./connection.ts";
 import { OperationFailedError, withOutput } from "./errors.ts";
 import { bytesOf } from "./remote-input.ts";
 import type { RemoteOperation } from "./remote-operation.ts";
-import type { CommandOptions, Content, Sandbox, SessionCommand, SpawnOptions } from "./sandbox.ts";
+import type { CommandOptions, Content, OutputPiece, Sandbox, SessionCommand, SpawnOptions } from "./sandbox.ts";
 
 /** What {@link Sandbox.exec} keeps of the output in bytes. More is an error: {@link Sandbox.spawn} has no limit. */
 const maxOutputBytes = 64 * 1024 * 1024;

@@ -1,8 +1,8 @@
-import type { OutputPiece } from "./sandbox.ts";
 import type { ClientMessage, ServerMessage, SessionOperation, SessionResult } from "#api/session-api.ts";
 import { unreadOutputToDiscard } from "#api/session-output.ts";
 import { OperationFailedError } from "./errors.ts";
 import { RemoteInput } from "./remote-input.ts";
+import type { OutputPiece } from "./sandbox.ts";
 
 /**
  * The server buffers output until it is acknowledged, and blocks the program meanwhile. The client acknowledges after this many
