@@ -1,5 +1,6 @@
 import { createHash, timingSafeEqual } from "node:crypto";
-import type { Cancel, Clock } from "#kube/ports.ts";
+import { ClientCache } from "#kube/client-cache.ts";
+import type { Clock } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { userOf } from "#sdk/cluster/user.ts";
@@ -9,29 +10,29 @@ import { reviewMs } from "./rights.ts";
 /** Access to the cluster with the permissions of one user. */
 export interface ClusterAccess {
   readonly client: Client;
-  /** Aborted just before the client is closed. Whatever still uses the client must stop. */
+  /** Aborted just before the client is closed. Anything that still uses the client must stop. */
   readonly closed: AbortSignal;
 }
 
-/** Who gets in, and as whom. */
+/** Decides who may use the console, and with which identity. */
 export interface Authenticator {
-  /** Whether everybody who gets in is the person who started the console. */
+  /** Whether every user acts as the person who started the console. */
   readonly own: boolean;
   /**
-   * Lets somebody in.
-   * @returns their user name, if the cluster reports it
-   * @throws StatusError when the token is none
+   * Logs a user in.
+   * @returns the user name, if the cluster reports it
+   * @throws StatusError if the token is invalid
    */
   enter(token: string): Promise<string | undefined>;
-  /** Whose secret it is. @throws StatusError when it is nobody's any more */
+  /** Returns the cluster access for a login's secret. @throws StatusError if the secret is no longer valid */
   callerOf(secret: string): ClusterAccess;
-  /** Ends the connections that it has opened. */
+  /** Closes the connections that the authenticator has opened. */
   close(): void;
 }
 
 /**
- * The door of a console that somebody runs for themselves: whoever has the key, which is part of the link that `krt console`
- * prints, is that person.
+ * The authenticator of a single-user console. Anyone who has the key, which is part of the link that `krt console` prints, acts as
+ * the user who started the console.
  */
 export function ownDoor(client: Client, key: string): Authenticator {
   const isKey = (text: string) => timingSafeEqual(digest(text), digest(key));
@@ -40,7 +41,8 @@ export function ownDoor(client: Client, key: string): Authenticator {
     own: true,
     async enter(token) {
       if (isKey(token)) return undefined;
-      const message = "this link is of a console that has ended; open the link that `krt console` printed last";
+      const message =
+        "this link belongs to a console that has stopped; open the latest link that `krt console` printed";
       throw new StatusError(failure(401, "Unauthorized", message));
     },
     callerOf(secret) {
@@ -52,34 +54,17 @@ export function ownDoor(client: Client, key: string): Authenticator {
 }
 
 export interface TokenDoorOptions {
-  /** A client whose requests have this token. */
+  /** Creates a client that authenticates with this token. */
   readonly connect: (token: string) => Client;
   readonly clock: Clock;
 }
 
 /**
- * The door of a console for many: whoever has a token of the cluster is whom the cluster knows by it. The token itself is their
- * secret, so nothing about anybody is kept but connections.
+ * The authenticator of a shared console. Users log in with a Kubernetes token and act with that token's identity. The token is also
+ * the login's secret, so the console stores nothing about a user except open connections.
  */
 export function tokenDoor({ connect, clock }: TokenDoorOptions): Authenticator {
-  const clients = new Map<string, ClusterAccess & { readonly close: Cancel }>();
-  const accessOf = (token: string): ClusterAccess => {
-    const known = clients.get(token);
-    if (known !== undefined) return known;
-    const client = connect(token);
-    const closing = new AbortController();
-    const close = () => {
-      cancel();
-      clients.delete(token);
-      closing.abort();
-      void client.transport.close();
-    };
-    // A download may outlast its token until its next review.
-    const cancel = clock.after(Math.min(sessionMs, tokenExpiry(token) + reviewMs - clock.now()), close);
-    const access = { client, closed: closing.signal, close };
-    clients.set(token, access);
-    return access;
-  };
+  const clients = new ClientCache(connect, clock);
   return {
     own: false,
     async enter(token) {
@@ -88,18 +73,22 @@ export function tokenDoor({ connect, clock }: TokenDoorOptions): Authenticator {
         return await userOf(client);
       } catch (error) {
         if (!(error instanceof StatusError) || error.code !== 401) throw error;
-        const message = "the cluster does not know this token; it may have expired: make a new one";
+        const message = "the cluster rejected this token; it may have expired, so create a new one";
         throw new StatusError(failure(401, "Unauthorized", message), undefined, { cause: error });
       } finally {
         await client.transport.close();
       }
     },
-    callerOf: accessOf,
+    callerOf: (token) =>
+      // A download may outlast its token until its next review.
+      clients.get(token, ({ closeAfter }) =>
+        closeAfter(Math.min(sessionMs, tokenExpiry(token) + reviewMs - clock.now())),
+      ),
     close() {
-      for (const { close } of [...clients.values()]) close();
+      void clients.close();
     },
   };
 }
 
-/** Digests are compared, so that the time taken says nothing about the key. */
+/** Comparing digests keeps the response time from revealing anything about the key. */
 const digest = (text: string) => createHash("sha256").update(text).digest();

@@ -16,7 +16,7 @@ afterEach(async () => {
   listener = undefined;
 });
 
-test("a certificate is its own authority and stands for the loopback address alone", () => {
+test("a certificate is self-signed and valid only for the loopback address", () => {
   const cert = new X509Certificate(loopbackCertificate(now, seededRandom(1)).cert);
   expect(cert.verify(cert.publicKey)).toBe(true);
   expect(cert.ca).toBe(true);
@@ -28,7 +28,7 @@ test("a certificate is its own authority and stands for the loopback address alo
   expect(cert.validToDate.getTime()).toBe(now + 3650 * day);
 });
 
-test("no two certificates share a number", () => {
+test("no two certificates share a serial number", () => {
   const random = seededRandom(1);
   const numbers = Array.from(
     { length: 20 },
@@ -37,7 +37,7 @@ test("no two certificates share a number", () => {
   expect(new Set(numbers).size).toBe(20);
 });
 
-test("a certificate is used until a year before it ends", () => {
+test("a certificate is used until a year before it expires", () => {
   const made = loopbackCertificate(now, seededRandom(1));
   expect(isFresh(made, now + 3284 * day)).toBe(true);
   expect(isFresh(made, now + 3286 * day)).toBe(false);

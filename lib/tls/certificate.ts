@@ -2,21 +2,21 @@ import { generateKeyPairSync, sign, X509Certificate } from "node:crypto";
 import type { Random } from "#kube/ports.ts";
 import { bits, boolean, context, integer, octets, oid, sequence, set, utcTime, utf8 } from "./der.ts";
 
-/** A certificate with its key, both as PEM. */
+/** A certificate and its private key, in PEM format. */
 export interface Certificate {
   readonly cert: string;
   readonly key: string;
 }
 
 const day = 24 * 60 * 60 * 1000;
-/** A local cluster is reached through its own kubeconfig, which names the certificate; it is renewed long before. */
+/** Only the kubeconfig of the local cluster trusts the certificate, which is renewed long before it expires. */
 const validityMs = 3650 * day;
 const renewBeforeMs = 365 * day;
-/** Clocks of virtual machines may be behind. */
+/** The clock of a virtual machine may be slow. */
 const backdateMs = day;
 
 /**
- * Makes a certificate for the loopback address that is its own authority. kubectl sends its token over TLS only.
+ * Creates a self-signed certificate for the loopback address. It is needed because kubectl sends its token only over TLS.
  *
  * @param now milliseconds since the epoch
  */
@@ -43,7 +43,7 @@ export function loopbackCertificate(now: number, random: Random, subject = "krun
   };
 }
 
-/** Whether a certificate can still be used for a good while. */
+/** Whether a certificate is valid for more than another year. */
 export function isFresh({ cert }: Pick<Certificate, "cert">, now: number): boolean {
   try {
     return new X509Certificate(cert).validToDate.getTime() - now > renewBeforeMs;
@@ -52,7 +52,7 @@ export function isFresh({ cert }: Pick<Certificate, "cert">, now: number): boole
   }
 }
 
-/** 16 bytes that make a positive number. */
+/** A random, positive 16-byte integer. */
 function serialNumber(random: Random): Buffer {
   const bytes = Buffer.from(random.uuid().replaceAll("-", ""), "hex");
   bytes[0] = ((bytes[0] ?? 0) & 0x3f) | 0x40;
@@ -65,7 +65,7 @@ function extensions(): Buffer {
   const loopback = context(7, Buffer.from([127, 0, 0, 1]), false);
   const localhost = context(2, Buffer.from("localhost"), false);
   return sequence(
-    extension("2.5.29.19", true, sequence(boolean(true))), // an authority, for itself
+    extension("2.5.29.19", true, sequence(boolean(true))), // basicConstraints: a CA, so that it can sign itself
     extension("2.5.29.15", true, bits(Buffer.from([0b1000_0100]), 2)), // digitalSignature, keyCertSign
     extension("2.5.29.37", false, sequence(oid("1.3.6.1.5.5.7.3.1"))), // serverAuth
     extension("2.5.29.17", false, sequence(loopback, localhost)),

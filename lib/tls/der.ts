@@ -1,4 +1,4 @@
-/** The parts of DER (X.690) that a certificate is made of. */
+/** Encoders for the subset of DER (X.690) that a certificate needs. */
 
 /** Tag, length, value. */
 function element(tag: number, ...contents: readonly Uint8Array[]): Buffer {
@@ -18,18 +18,18 @@ export const set = (...members: readonly Uint8Array[]) => element(0x31, ...membe
 export const octets = (content: Uint8Array) => element(0x04, content);
 export const boolean = (value: boolean) => element(0x01, Buffer.from([value ? 0xff : 0]));
 export const utf8 = (text: string) => element(0x0c, Buffer.from(text));
-/** @param unused bits at the end of the last byte */
+/** @param unused the number of unused bits at the end of the last byte */
 export const bits = (content: Uint8Array, unused = 0) => element(0x03, Buffer.from([unused]), content);
 
-/** A positive number of any size, the highest byte first. */
+/** A positive big-endian integer of any size. */
 export const integer = (bytes: Uint8Array) =>
   element(0x02, (bytes[0] ?? 0) & 0x80 ? Buffer.concat([Buffer.from([0]), bytes]) : bytes);
 
-/** `[number]` around others (constructed) or in place of a primitive type. */
+/** A context-specific tag, which either wraps other elements (constructed) or replaces the tag of a primitive type. */
 export const context = (number: number, content: Uint8Array, constructed = true) =>
   element((constructed ? 0xa0 : 0x80) | number, content);
 
-/** A moment before 2050, to the second. */
+/** A time before the year 2050, with a precision of one second. */
 export function utcTime(milliseconds: number): Buffer {
   const text = new Date(milliseconds).toISOString(); // 2026-01-02T03:04:05.678Z
   return element(0x17, Buffer.from(`${text.slice(2, 19).replace(/[-:T]/g, "")}Z`));

@@ -1,4 +1,4 @@
-/** Lets at most `size` pieces of work run at a time, in the order in which they came. */
+/** Limits how many tasks run at the same time. Waiting tasks start in the order in which they arrived. */
 export class Semaphore {
   #free: number;
   readonly #waiting: (() => void)[] = [];
@@ -7,50 +7,63 @@ export class Semaphore {
     this.#free = size;
   }
 
+  get hasFreeSlot(): boolean {
+    return this.#free > 0;
+  }
+
+  get queueLength(): number {
+    return this.#waiting.length;
+  }
+
   /**
-   * Runs `work` when there is a place. An aborted signal gives the place up before it was taken.
-   * @param work gets a function that keeps the place, beyond its own end, until a promise has settled
+   * Runs `work` when a slot is free. Rejects if the signal is aborted before then.
+   * @param work receives `hold`, which keeps the slot until the given promise settles, even after `work` has finished
    */
   async run<T>(work: (hold: (promise: Promise<unknown>) => void) => Promise<T>, signal: AbortSignal): Promise<T> {
-    await this.#take(signal);
+    signal.throwIfAborted();
+    if (!(await this.acquire(signal))) throw signal.reason;
     let holders = 1;
-    const leave = () => {
+    const release = () => {
       holders--;
-      if (holders === 0) this.#leave();
+      if (holders === 0) this.release();
     };
     try {
       return await work((promise) => {
         holders++;
-        promise.then(leave, leave);
+        promise.then(release, release);
       });
     } finally {
-      leave();
+      release();
     }
   }
 
-  #leave(): void {
+  /**
+   * Waits for a slot, which the caller must {@link release}.
+   * @returns false, without taking a slot, if the signal is aborted during the wait
+   */
+  acquire(signal: AbortSignal): Promise<boolean> {
+    if (this.#free > 0) {
+      this.#free--;
+      return Promise.resolve(true);
+    }
+    return new Promise((resolve) => {
+      const grant = () => {
+        signal.removeEventListener("abort", cancel);
+        resolve(true);
+      };
+      const cancel = () => {
+        this.#waiting.splice(this.#waiting.indexOf(grant), 1);
+        resolve(false);
+      };
+      this.#waiting.push(grant);
+      signal.addEventListener("abort", cancel, { once: true });
+    });
+  }
+
+  /** Passes a slot to the task that has waited longest, or frees the slot if no task is waiting. */
+  release(): void {
     const next = this.#waiting.shift();
     if (next === undefined) this.#free++;
     else next();
-  }
-
-  #take(signal: AbortSignal): Promise<void> {
-    signal.throwIfAborted();
-    if (this.#free > 0) {
-      this.#free--;
-      return Promise.resolve();
-    }
-    return new Promise((resolve, reject) => {
-      const enter = () => {
-        signal.removeEventListener("abort", leave);
-        resolve();
-      };
-      const leave = () => {
-        this.#waiting.splice(this.#waiting.indexOf(enter), 1);
-        reject(signal.reason);
-      };
-      this.#waiting.push(enter);
-      signal.addEventListener("abort", leave, { once: true });
-    });
   }
 }

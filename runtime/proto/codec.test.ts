@@ -9,8 +9,8 @@ import type { Field } from "#runtime/proto/field.ts";
 import type { Messages } from "#runtime/proto/gen/messages.gen.ts";
 import { schema } from "#runtime/proto/gen/schema.gen.ts";
 
-/** The judge: a general protobuf library that parses runtime.proto itself. */
-const judge = loadSync(fileURLToPath(new URL("runtime.proto", import.meta.url)), {
+/** The reference: a general protobuf library that parses runtime.proto itself. */
+const reference = loadSync(fileURLToPath(new URL("runtime.proto", import.meta.url)), {
   longs: Number,
   enums: String,
   defaults: true,
@@ -19,14 +19,14 @@ const judge = loadSync(fileURLToPath(new URL("runtime.proto", import.meta.url)),
 });
 const codec = createCodec<Record<string, unknown>>(schema);
 
-function judgeOf(name: string) {
-  const entry = judge[`kruntimes.runtime.v1alpha1.${name}`];
+function referenceOf(name: string) {
+  const entry = reference[`kruntimes.runtime.v1alpha1.${name}`];
   if (entry === undefined || !("serialize" in entry) || typeof entry.serialize !== "function") throw new Error(name);
   if (typeof entry.deserialize !== "function") throw new Error(name);
   return { serialize: entry.serialize, deserialize: entry.deserialize };
 }
 
-/** Without the marks for "absent", in which the two sides differ in spelling only. */
+/** Removes absent fields, which the two libraries represent differently. */
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return [...value];
   if (Array.isArray(value)) return value.map(plain);
@@ -91,23 +91,26 @@ test("large and small output in one message is read by a general library", () =>
   const events = [20_000, 3, 65_536, 16_384, 16_383].map((size, seq) =>
     eventToWire({ kind: "output", seq: seq + 1, time: 1, stream: "stdout", offset: 1, bytes: Buffer.alloc(size, seq) }),
   );
-  const read = judgeOf("WatchResponse").deserialize(codec.encode("WatchResponse", { events }));
+  const read = referenceOf("WatchResponse").deserialize(codec.encode("WatchResponse", { events }));
   expect(plain(read)).toEqual(plain({ events }));
 });
 
-test.each(Object.keys(schema.messages))("%s is read by a general library as we wrote it, and the reverse", (name) => {
-  const { serialize, deserialize } = judgeOf(name);
-  fc.assert(
-    fc.property(arbitrary(name), (message) => {
-      const ours = codec.encode(name, message);
-      expect(plain(deserialize(ours))).toEqual(plain(message));
-      expect(plain(codec.decode(name, serialize(message)))).toEqual(plain(message));
-    }),
-    { numRuns: 40 },
-  );
-});
+test.each(Object.keys(schema.messages))(
+  "%s round-trips between the codec and a general library in both directions",
+  (name) => {
+    const { serialize, deserialize } = referenceOf(name);
+    fc.assert(
+      fc.property(arbitrary(name), (message) => {
+        const ours = codec.encode(name, message);
+        expect(plain(deserialize(ours))).toEqual(plain(message));
+        expect(plain(codec.decode(name, serialize(message)))).toEqual(plain(message));
+      }),
+      { numRuns: 40 },
+    );
+  },
+);
 
-test("any bytes are either a message or refused as malformed, never another error", () => {
+test("arbitrary bytes either decode or throw MalformedMessageError", () => {
   const names = Object.keys(schema.messages);
   fc.assert(
     fc.property(fc.constantFrom(...names), fc.uint8Array({ maxLength: 60 }), (name, bytes) => {
@@ -121,7 +124,7 @@ test("any bytes are either a message or refused as malformed, never another erro
   );
 });
 
-test("a message cut off at any byte but a field's end is refused", () => {
+test("a message that is truncated inside a field is rejected", () => {
   const typed = createCodec<Messages>(schema);
   const whole = typed.encode("Output", { stream: "STREAM_STDERR", data: Buffer.from("abcdef"), offset: 0 });
   const outcomes = Array.from({ length: whole.length + 1 }, (_, size) => {
@@ -152,7 +155,7 @@ test("fields and enum values of a newer contract are skipped", () => {
   expect(plain(typed.decode("Output", bytes))).toEqual({ stream: "STREAM_UNSPECIFIED", data: [0x78], offset: 0 });
 });
 
-test("what is not in a message has the value that stands for nothing", () => {
+test("absent fields get their zero values", () => {
   const typed = createCodec<Messages>(schema);
   const nothing = { stream: "STREAM_UNSPECIFIED", data: [], offset: 0 };
   expect(plain(typed.decode("Output", Buffer.alloc(0)))).toEqual(nothing);
@@ -180,7 +183,7 @@ test("a variable called __proto__ is a variable like any other", () => {
   expect(Object.entries(back.env)).toEqual([["__proto__", "value"]]);
 });
 
-test("numbers that a double cannot hold are refused, not rounded", () => {
+test("numbers that a double cannot hold are rejected, not rounded", () => {
   const typed = createCodec<Messages>(schema);
   const beyond = Buffer.from("18ffffffffffffffffff01", "hex"); // from_seq = 2^64 - 1
   expect(() => typed.decode("WatchRequest", beyond)).toThrow(MalformedMessageError);

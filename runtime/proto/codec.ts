@@ -1,6 +1,6 @@
 /**
- * Messages to bytes and back, driven by the generated tables. Small on purpose: a general protobuf library costs the executor
- * about 10 MB, and each megabyte makes every spawn slower. The tests hold it against such a library.
+ * Encodes and decodes protobuf messages with the generated tables. The tests compare it with protobufjs. docs/dependencies.md
+ * explains why kruntimes does not use a protobuf library.
  */
 
 import { WireReader } from "#kube/wire-reader.ts";
@@ -10,23 +10,23 @@ import { WireWriter } from "#runtime/proto/wire-writer.ts";
 type Values = Record<string, unknown>;
 
 export interface Codec<Messages> {
-  /** Zero values are left out, as proto3 has it, except where a oneof says that the field was set. */
+  /** As proto3 specifies, zero values are omitted unless the field belongs to a oneof. */
   encode<Name extends keyof Messages & string>(name: Name, message: Messages[Name]): Buffer;
   /**
-   * Absent fields get their zero value, those of a oneof and messages stay absent; unknown fields are skipped. Bytes are
-   * parts of the given buffer.
+   * Absent fields get their zero value, except for oneof fields and messages, which stay absent. Unknown fields are skipped. `bytes`
+   * fields share memory with the given buffer.
    *
    * @throws {MalformedMessageError}
    */
   decode<Name extends keyof Messages & string>(name: Name, bytes: Buffer): Messages[Name];
 }
 
-/** `Messages` must be the types generated from the same file as the schema; that is what makes the casts below true. */
+/** `Messages` must be the types generated from the same file as the schema. Otherwise the casts below are unsound. */
 export function createCodec<Messages>(schema: Schema): Codec<Messages> {
   const shapes = new Map(Object.entries(schema.messages).map(([name, fields]) => [name, shapeOf(fields)]));
   const enums = new Map(Object.entries(schema.enums).map(([name, values]) => [name, enumOf(values)]));
 
-  /** The writer goes backwards, and so do fields and items, to come out in order. */
+  /** The writer fills its buffer backwards, so fields and items are written in reverse order. */
   function write(name: string, values: Values, writer: WireWriter): void {
     for (const field of known(shapes, name).backwards) {
       const value = values[field.name];
@@ -81,7 +81,7 @@ export function createCodec<Messages>(schema: Schema): Codec<Messages> {
         return read(field.of ?? "", reader.bytes());
       case "map":
         return readEntry(reader.bytes());
-      case "enum": // a value of a newer contract is "unspecified" here
+      case "enum": // a value from a newer version of the protocol is decoded as "unspecified"
         return known(enums, field.of ?? "").names.get(reader.int32()) ?? field.zero;
       default:
         return reader[field.type]();
@@ -100,7 +100,7 @@ export function createCodec<Messages>(schema: Schema): Codec<Messages> {
 
 interface Shape {
   readonly fields: readonly Field[];
-  /** The same from the last to the first. */
+  /** The fields in reverse order. */
   readonly backwards: readonly Field[];
   readonly byNumber: ReadonlyMap<number, Field>;
 }
@@ -117,7 +117,8 @@ function enumOf(values: Readonly<Record<string, number>>) {
 
 function known<T>(map: ReadonlyMap<string, T>, name: string): T {
   const found = map.get(name);
-  if (found === undefined) throw new Error(`runtime.proto has no ${JSON.stringify(name)}; run npm run generate`);
+  if (found === undefined)
+    throw new Error(`runtime.proto does not define ${JSON.stringify(name)}; run npm run generate`);
   return found;
 }
 
@@ -144,7 +145,7 @@ function zeroOf(field: Field): unknown {
 function store(shape: Shape, values: Values, field: Field, value: unknown): void {
   if (field.type === "map") {
     const [key, entry] = value as readonly [string, string];
-    // Not an assignment: a variable named __proto__ must become a variable.
+    // An assignment would change the prototype if a variable is named __proto__.
     Object.defineProperty(values[field.name], key, {
       value: entry,
       enumerable: true,

@@ -1,4 +1,4 @@
-/** Between the messages of the contract and the types of the port. Pure; used by server and client. */
+/** Converts between the messages of runtime.proto and the types of ExecutorClient. Both the server and the client use it. */
 import type {
   ExecuteRequest,
   ExecutionEvent,
@@ -11,7 +11,7 @@ import type {
 import type * as Wire from "#runtime/proto/gen/messages.gen.ts";
 import { fromMicros, toMicros } from "#runtime/proto/time.ts";
 
-/** The other side sent something that the contract has no place for. */
+/** The peer sent a message that runtime.proto does not allow. */
 export class ContractViolation extends Error {
   override readonly name = "ContractViolation";
 }
@@ -62,7 +62,7 @@ export function requestFromWire(request: Wire.ExecuteRequest): ExecuteRequest {
   };
 }
 
-/** On the wire a task has an operation without a name. */
+/** On the wire, a task is an operation with an empty name. */
 export function idToWire({ runUid, attempt, operation = "" }: ExecutionId) {
   return { runUid, attempt, operation };
 }
@@ -75,7 +75,7 @@ export function killCauseToWire(cause: KillCause): Wire.Cause {
   return wireCauses[cause];
 }
 
-/** Anything but a timeout is a cancel: the call is never refused for its cause. */
+/** Every cause except a timeout counts as a cancellation, so Cancel is never rejected because of its cause. */
 export function killCauseFromWire(cause: Wire.Cause): KillCause {
   return cause === "CAUSE_TIMED_OUT" ? "timed-out" : "cancelled";
 }
@@ -100,11 +100,12 @@ export function eventFromWire(event: Wire.ExecutionEvent): ExecutionEvent {
   if (event.started !== undefined) return { kind: "started", ...head };
   if (event.output !== undefined) {
     const { stream, data, offset } = event.output;
-    if (stream === "STREAM_UNSPECIFIED") throw new ContractViolation(`event ${event.seq} is output of no stream`);
+    if (stream === "STREAM_UNSPECIFIED")
+      throw new ContractViolation(`output event ${event.seq} does not specify a stream`);
     return { kind: "output", ...head, stream: stream === "STREAM_STDOUT" ? "stdout" : "stderr", offset, bytes: data };
   }
   if (event.exited !== undefined) return { kind: "exited", ...head, exit: exitFromWire(event.exited) };
-  throw new ContractViolation(`event ${event.seq} is of no kind that this version knows`);
+  throw new ContractViolation(`event ${event.seq} has a type that this version of kruntimes does not support`);
 }
 
 export function summaryToWire(summary: ExecutionSummary): Wire.ExecutionSummary {
@@ -132,7 +133,9 @@ function exitToWire({ cause, ...exit }: ExecutionExit): Wire.Exited {
 function exitFromWire(exit: Wire.Exited): ExecutionExit {
   const { cause, exitCode, signal, outOfMemory, leftoverProcesses, message } = exit;
   if (cause === "CAUSE_UNSPECIFIED")
-    throw new ContractViolation("an execution ended for no cause that this version knows");
+    throw new ContractViolation(
+      "an execution ended with a cause that is missing or that this version of kruntimes does not support",
+    );
   return {
     cause: causes[cause],
     ...(exitCode === undefined ? {} : { exitCode }),

@@ -1,4 +1,4 @@
-/** The shape of the generated tables: what the codec and the gRPC layer must know of `runtime.proto`. */
+/** The types of the generated tables, which describe `runtime.proto` to the codec and the gRPC layer. */
 
 export type FieldType =
   | "string"
@@ -14,16 +14,16 @@ export type FieldType =
 
 export interface Field {
   readonly number: number;
-  /** In TypeScript spelling: `run_uid` is `runUid`. */
+  /** The name in camel case: `run_uid` becomes `runUid`. */
   readonly name: string;
-  /** `map` is map<string, string>, the only kind of map the contract has. */
+  /** `map` is map<string, string>, the only kind of map in the protocol. */
   readonly type: FieldType;
   /** Name of the message or enum. */
   readonly of?: string;
-  /** Of an enum: the name of its value 0, which stands for absent and for unknown. */
+  /** For an enum, the name of value 0. Absent and unknown values are decoded as this value. */
   readonly zero?: string;
   readonly repeated?: true;
-  /** Name of the oneof it belongs to; such a field is absent unless it was set, even when it holds a zero value. */
+  /** The oneof that the field belongs to. Such a field is present exactly when it was set, even to a zero value. */
   readonly oneof?: string;
 }
 

@@ -1,4 +1,4 @@
-/** The contract as gRPC definitions, for servers and clients. */
+/** The gRPC definitions of runtime.proto, for servers and clients. */
 import type { MethodDefinition } from "@grpc/grpc-js";
 import { createCodec } from "#runtime/proto/codec.ts";
 import type { Messages } from "#runtime/proto/gen/messages.gen.ts";
@@ -16,7 +16,7 @@ export interface TypedMethod<Request extends Name, Response extends Name> {
   readonly responseStream: boolean;
 }
 
-/** What grpc-js needs to know of a method. */
+/** Returns the definition of a method for grpc-js. */
 export function definitionOf<Request extends Name, Response extends Name>(
   method: TypedMethod<Request, Response>,
 ): MethodDefinition<Messages[Request], Messages[Response]> {

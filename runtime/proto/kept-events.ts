@@ -1,7 +1,7 @@
 import type { ExecutionEvent } from "#runtime/executor-client.ts";
 import { eventCost } from "#runtime/proto/limits.ts";
 
-/** A reader's account of events that their server still keeps: when these cost too much, the program is paused. */
+/** Tracks the unacknowledged events on the reader's side. The server pauses the program when their total cost is too high. */
 export class KeptEvents {
   readonly #events: { readonly seq: number; readonly cost: number }[] = [];
   #cost = 0;
@@ -17,7 +17,7 @@ export class KeptEvents {
     this.#cost += cost;
   }
 
-  /** Lets go of the events up to that one. @returns whether there were any */
+  /** Removes the events up to and including `upTo`. @returns whether there were any */
   drop(upTo: number): boolean {
     const firstKept = this.#events.findIndex(({ seq }) => seq > upTo);
     const dropped = this.#events.splice(0, firstKept < 0 ? this.#events.length : firstKept);

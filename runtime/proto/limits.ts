@@ -1,10 +1,10 @@
-/** Numbers of the contract that both sides must agree on. `runtime.proto` states them in words. */
+/** The limits that the agent and the server must agree on. The comments in `runtime.proto` specify them. */
 import type { ExecutionEvent } from "#runtime/executor-client.ts";
 
-/** What an event counts beyond its output, so that a flood of tiny writes is bounded too. */
+/** The fixed cost of an event, which also limits a flood of tiny writes. */
 const eventOverheadBytes = 128;
 
-/** What an event costs against the limits below. */
+/** The number of bytes that an event counts towards the limits below. */
 export function eventCost(event: ExecutionEvent): number {
   return eventOverheadBytes + (event.kind === "output" ? event.bytes.byteLength : 0);
 }
@@ -12,14 +12,14 @@ export function eventCost(event: ExecutionEvent): number {
 /** A server keeps at least this much unacknowledged output for each execution before it pauses the program. */
 export const retainedBytes = 256 * 1024;
 
-/** While this much is not acknowledged, a reader acknowledges whatever it has taken. */
+/** When this many bytes are unacknowledged, a reader acknowledges every event that it has processed. */
 export const acknowledgeEveryBytes = 128 * 1024;
 
 /** Largest chunk of output in one event. */
 export const outputChunkBytes = 64 * 1024;
 
-/** Output that comes within so many milliseconds may be given one time: nobody has to know more exactly when it was written. */
+/** Output that is written within this many milliseconds may share one timestamp. */
 export const togetherMs = 5;
 
-/** Largest message of either direction: 256 arguments of 8 KiB and as many variables fit with room. */
+/** The largest message in either direction. It easily holds 256 arguments and 256 variables of 8 KiB each. */
 export const messageBytes = 8 * 1024 * 1024;

@@ -1,4 +1,4 @@
-/** Times of the contract are microseconds since the epoch; ours are milliseconds with a fraction. */
+/** runtime.proto uses microseconds since the epoch. The rest of the code uses fractional milliseconds. */
 
 export function fromMicros(micros: number): number {
   return micros / 1000;

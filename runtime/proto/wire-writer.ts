@@ -1,18 +1,18 @@
 /**
- * Protobuf's wire format, writing side, from the end to the beginning: what a message needs before its content is the length of
- * that, which is known by then. So nested messages need no buffers of their own, and output is copied once.
+ * Writes the protobuf wire format from the end of a message to its start. A nested message is prefixed with its length, which is known
+ * once its content has been written. Nested messages therefore need no separate buffers, and output is copied only once.
  */
 
 const two32 = 2 ** 32;
 const firstBytes = 256;
-/** Bytes of so many and more wait where they are until the end, in place of being copied whenever the buffer grows. */
+/** Values of at least this size are copied only by `finish`, instead of every time the buffer grows. */
 const largeBytes = 16 * 1024;
 
 export class WireWriter {
   #buffer = Buffer.allocUnsafe(firstBytes);
-  /** Where the bytes that are written begin. */
+  /** The offset of the first written byte. */
   #start = firstBytes;
-  /** What comes after the buffer, the last first. */
+  /** The chunks that follow the buffer, in reverse order. */
   readonly #after: Uint8Array[] = [];
   #afterBytes = 0;
 
@@ -27,18 +27,18 @@ export class WireWriter {
     return this.#after.length === 0 ? first : Buffer.concat([first, ...this.#after.reverse()]);
   }
 
-  /** Comes after (so: before) the value of the field. */
+  /** Call this after writing the field's value, so that the tag precedes the value on the wire. */
   tag(field: number, wireType: number): void {
     this.varint(field * 8 + wireType);
   }
 
   /**
-   * A whole number, negative ones as 64-bit two's complement, as protobuf has it for int32 and int64.
+   * Writes an integer. As protobuf specifies for int32 and int64, a negative value uses 64-bit two's complement.
    *
-   * @throws {RangeError} the number cannot be held exactly.
+   * @throws {RangeError} if the value is not a safe integer
    */
   varint(value: number): void {
-    if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is not a whole number that can be sent`);
+    if (!Number.isSafeInteger(value)) throw new RangeError(`cannot encode ${value}: it is not a safe integer`);
     const size = varintSize(value);
     this.#reserve(size);
     let at = this.#start;
@@ -74,11 +74,11 @@ export class WireWriter {
     this.varint(size);
   }
 
-  /** Makes room before what is written. */
+  /** Reserves space in front of the written bytes. */
   #reserve(size: number): void {
     if (size > this.#start) {
       const length = this.#buffer.length - this.#start;
-      // Some room for what comes before output, so that a message of one event is not copied again for its last bytes.
+      // Leave space for the fields in front of the output, so that a message with one event is not copied again.
       const grown = Buffer.allocUnsafe(Math.max(length + size + firstBytes, this.#buffer.length * 2));
       this.#buffer.copy(grown, grown.length - length, this.#start);
       this.#buffer = grown;

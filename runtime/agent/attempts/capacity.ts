@@ -1,6 +1,6 @@
 import type { Amounts } from "#api/quantity.ts";
 
-/** What of the capacity is lacking for one more request beside those in use; undefined when it fits. */
+/** Describes the resource that is too scarce for one more request. Returns undefined if the request fits. */
 export function fits(capacity: Amounts, used: readonly Amounts[], request: Amounts): string | undefined {
   for (const [name, amount] of Object.entries(request)) {
     const inUse = used.reduce((sum, one) => sum + (one[name] ?? 0), 0);

@@ -4,7 +4,6 @@ import { errorMessage } from "#api/error-message.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { podContainers } from "#api/pod-layout.ts";
 import { parseTime } from "#api/time.ts";
-import type { RunLayout } from "#files/layout.ts";
 import { sleep } from "#kube/ports.ts";
 import type { AttemptEvent } from "#machines/attempt.ts";
 import { sharesIn } from "#runtime/agent/sharing/background.ts";
@@ -23,16 +22,16 @@ import { Printed } from "#runtime/logs/printed.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
 import { patiently } from "../retry.ts";
+import type { Attempt } from "./attempt.ts";
 import { lastEnd } from "./last-end.ts";
 import type { Prepared } from "./prepare.ts";
 
 const isUnavailable = (error: unknown) => error instanceof ExecutorUnavailableError;
 
-/** What the executor is to start for an attempt. */
+/** Builds the request that starts an attempt's program. */
 export function executeRequest(
   deps: AgentDeps,
-  run: Run,
-  { attempt, bootId, layout }: { readonly attempt: number; readonly bootId: string; readonly layout: RunLayout },
+  { run, number: attempt, bootId, layout }: Attempt,
   { script, variables, shared }: Omit<Prepared, "event">,
 ): ExecuteRequest {
   const backgroundOwner = sharesIn(run);
@@ -58,10 +57,10 @@ export function executeRequest(
   };
 }
 
-/** Starts the program; repeating is safe, so an executor that does not answer is asked again. */
+/** Starts the program. The call is idempotent, so it is retried while the executor is unavailable. */
 export async function start(deps: AgentDeps, request: ExecuteRequest, signal: AbortSignal): Promise<AttemptEvent> {
   try {
-    await askExecutor(deps, signal, () => deps.executor.execute(request));
+    await callExecutor(deps, signal, () => deps.executor.execute(request));
     return { type: "STARTED" };
   } catch (error) {
     signal.throwIfAborted();
@@ -74,7 +73,7 @@ export async function start(deps: AgentDeps, request: ExecuteRequest, signal: Ab
   }
 }
 
-/** Follows a program to its end: its output goes to the log, its exit is the answer. */
+/** Writes a program's output to the log until the program exits, and returns the exit. */
 export async function follow(
   deps: AgentDeps,
   id: ExecutionId,
@@ -84,7 +83,7 @@ export async function follow(
   const printed = new Printed(log);
   let exit: ExecutionExit | undefined;
   try {
-    await askExecutor(deps, signal, () =>
+    await callExecutor(deps, signal, () =>
       deps.executor.watch(
         id,
         printed.upTo + 1,
@@ -99,22 +98,22 @@ export async function follow(
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof ExecutionNotFoundError) {
-      return { lost: "the executor restarted and does not know the attempt any more" };
+      return { lost: "the executor restarted and lost its record of the attempt" };
     }
     throw error;
   }
   signal.throwIfAborted();
-  // An agent that died had taken the end already: events that were taken do not come again, but the list has it.
-  exit ??= await askExecutor(deps, signal, () => exitOf(deps.executor, id));
-  return exit === undefined ? { lost: "the executor does not know how the program ended" } : { exit };
+  // A previous agent may have acknowledged the exit event. Acknowledged events are not sent again, but List still reports the exit.
+  exit ??= await callExecutor(deps, signal, () => exitOf(deps.executor, id));
+  return exit === undefined ? { lost: "the executor has no record of how the program exited" } : { exit };
 }
 
-/** A container that ends alone is started again at once, unless it has ended again and again. */
+/** The kubelet restarts a container immediately, unless the container is in a crash loop. */
 const restartMs = 10_000;
 
 /**
- * Resolves when another executor answers than the one that was stopped: then only its container was restarted, and the
- * Pod goes on. Also after 10 s, since a container that keeps ending is started later and later.
+ * Resolves when a new executor responds, which shows that only its container was restarted and the Pod is still running. Also
+ * resolves after 10 seconds, because the kubelet delays the restart of a container in a crash loop.
  */
 export async function nextExecutor(
   { clock, executor }: Pick<AgentDeps, "clock" | "executor">,
@@ -123,7 +122,7 @@ export async function nextExecutor(
 ): Promise<void> {
   const until = clock.monotonic() + restartMs;
   while (clock.monotonic() < until && !signal.aborted) {
-    const next = await executor.health(signal).catch(() => undefined); // it is not there yet
+    const next = await executor.health(signal).catch(() => undefined); // it has not started yet
     if (next !== undefined && next.bootId !== stoppedBootId) return;
     await sleep(clock, 200, signal);
   }
@@ -135,9 +134,9 @@ async function exitOf(executor: ExecutorClient, id: ExecutionId): Promise<Execut
 }
 
 /**
- * Kills every process of an attempt. An executor that does not answer is asked until it does, or has started anew.
+ * Kills every process of an attempt. The call is retried until the executor, or a restarted executor, responds.
  *
- * @returns how the program ended, for people; undefined when it was not killed: it had not begun, or had ended before
+ * @returns a description of how the program ended, or undefined if it had not started or had already exited
  */
 export async function killAttempt(
   deps: AgentDeps,
@@ -145,48 +144,48 @@ export async function killAttempt(
   cause: "cancelled" | "timed-out",
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  await askExecutor(deps, signal, () => deps.executor.cancel(id, killGraceMs, cause));
-  return howKilled(await askExecutor(deps, signal, () => exitOf(deps.executor, id)));
+  await callExecutor(deps, signal, () => deps.executor.cancel(id, killGraceMs, cause));
+  return howKilled(await callExecutor(deps, signal, () => exitOf(deps.executor, id)));
 }
 
 function howKilled(exit: ExecutionExit | undefined): string | undefined {
   if (exit?.cause !== "cancelled" && exit?.cause !== "timed-out") return undefined;
-  if (exit.signal === "SIGKILL") return "its program did not end by SIGTERM and was ended by SIGKILL";
-  if (exit.signal !== undefined) return `its program was ended by ${exit.signal}`;
-  return `its program ended after SIGTERM with exit code ${exit.exitCode}`;
+  if (exit.signal === "SIGKILL") return "the program did not exit after SIGTERM and was killed with SIGKILL";
+  if (exit.signal !== undefined) return `the program was terminated by ${exit.signal}`;
+  return `the program exited with code ${exit.exitCode} after SIGTERM`;
 }
 
-/** Has the executor drop what it keeps of an attempt that is over; it is asked until it answers. */
+/** Removes a finished attempt from the executor. The call is retried until the executor responds. */
 export async function forgetAttempt(deps: AgentDeps, id: ExecutionId, signal: AbortSignal): Promise<void> {
-  await askExecutor(deps, signal, () => deps.executor.forget(id));
+  await callExecutor(deps, signal, () => deps.executor.forget(id));
 }
 
-function askExecutor<T>(deps: AgentDeps, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+function callExecutor<T>(deps: AgentDeps, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
   const { clock, random } = deps;
   return patiently(work, { clock, random, signal, isTransient: isUnavailable, baseMs: 20, maxMs: 1000 });
 }
 
-/** The event of an attempt that went down with its executor; if memory was the cause, it says whose. */
+/** Returns the event for an attempt that was lost with its executor. After an OOM kill, it reports whether this Run used the most memory. */
 export async function lossEvent(
   deps: AgentDeps,
   run: Run,
   message: string,
   signal: AbortSignal,
 ): Promise<AttemptEvent> {
-  const { oomGroup, largestBefore } = await askExecutor(deps, signal, () => deps.executor.health(signal));
+  const { oomGroup, largestBefore } = await callExecutor(deps, signal, () => deps.executor.health(signal));
   const end = oomGroup ? await lastEnd(deps, podContainers.runtime, parseTime(run.status?.startTime) ?? 0) : undefined;
   if (end?.reason !== "OOMKilled") return { type: "FAILED", reason: "AttemptLost", message };
-  const what = "the kernel ended the container of the Runtime with all its Runs (OOMKilled)";
+  const what = "the kernel killed the Runtime container and all of its Runs (OOMKilled)";
   return largestBefore === run.metadata.uid
-    ? { type: "FAILED", reason: "OutOfMemory", message: `${what}, and this one had most of the memory` }
+    ? { type: "FAILED", reason: "OutOfMemory", message: `${what}, and this Run was using the most memory` }
     : { type: "FAILED", reason: "PodOutOfMemory", message: what };
 }
 
-/** The exit of a program as the event of its attempt. */
+/** Converts a program's exit to an event of the attempt statechart. */
 export function exitEvent(exit: ExecutionExit, log: RunLog): AttemptEvent {
   if (exit.cause === "start-failed") return { type: "FAILED", reason: "StartFailed", message: exit.message };
   if (exit.cause === "executor-stopped") {
-    return { type: "FAILED", reason: "AttemptLost", message: "the executor was stopped and ended the program" };
+    return { type: "FAILED", reason: "AttemptLost", message: "the executor shut down and terminated the program" };
   }
   const how = [
     exit.signal === undefined ? undefined : `ended by ${exit.signal}${exit.outOfMemory ? " (OOMKilled)" : ""}`,
@@ -197,7 +196,7 @@ export function exitEvent(exit: ExecutionExit, log: RunLog): AttemptEvent {
   return { type: "EXIT", exitCode: exitCodeOf(exit), message, outOfMemory: exit.outOfMemory };
 }
 
-/** As in shells: 128 and the number of the signal for a program that a signal ended. */
+/** As in a shell, a program that was terminated by a signal has the exit code 128 plus the signal number. */
 function exitCodeOf({ exitCode, signal }: ExecutionExit): number {
   if (exitCode !== undefined) return exitCode;
   return 128 + (constants.signals[signal as keyof typeof constants.signals] ?? 0);

@@ -3,25 +3,28 @@ import { pods } from "#kube/builtin.ts";
 import { sleep } from "#kube/ports.ts";
 import type { AgentDeps } from "../deps.ts";
 
-/** The node tells within a second or two how a container ended; after this time, in milliseconds, nobody is blamed. */
-const patienceMs = 30_000;
+/** The kubelet usually reports a container's termination within two seconds. After this time, the cause stays unknown. */
+const timeoutMs = 30_000;
 
-/** How the container of this Pod ended that was at work at that time, milliseconds since the epoch; undefined when the node does not tell. */
+/**
+ * Returns how a container of this Pod terminated, or undefined if the kubelet does not report it in time.
+ * @param runningAt a time at which the container was running, in milliseconds since the epoch
+ */
 export async function lastEnd(
   { client, clock, logger, self }: Pick<AgentDeps, "client" | "clock" | "logger" | "self">,
   container: string,
-  atWork: number,
+  runningAt: number,
 ): Promise<{ readonly reason?: string; readonly exitCode?: number } | undefined> {
-  const until = clock.monotonic() + patienceMs;
+  const until = clock.monotonic() + timeoutMs;
   do {
     try {
       const { status } = await client.of(pods).get({ name: self.pod, namespace: self.namespace });
       const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
       const end = all.find(({ name }) => name === container)?.lastState?.terminated;
-      // Times of containers are whole seconds.
-      if ((parseTime(end?.finishedAt) ?? 0) + 1000 > atWork) return end;
+      // Container timestamps are truncated to whole seconds.
+      if ((parseTime(end?.finishedAt) ?? 0) + 1000 > runningAt) return end;
     } catch (error) {
-      logger.warn("cannot read how a container ended", { container, error });
+      logger.warn("could not read the container's termination status", { container, error });
     }
     await sleep(clock, 1000);
   } while (clock.monotonic() < until);

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
 import { oneRun } from "./one-run.ts";
 
-test("a Pod takes one assignment in its life, and none that it cannot remember", async () => {
+test("a Pod accepts one assignment in its lifetime, and none that it cannot record", async () => {
   await using directory = await mkdtempDisposable(`${tmpdir()}/one-run-`);
   const first = oneRun(`${directory.path}/run`);
   expect([first.isTaken, first.take("a/1"), first.isTaken, first.take("b/1")]).toEqual([false, true, true, false]);

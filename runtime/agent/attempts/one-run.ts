@@ -1,4 +1,4 @@
-/** Adapter: by a file that only the agent has, an isolated Pod takes one assignment in its life, whatever it is told. */
+/** Adapter: limits an isolated Pod to one assignment in its lifetime, by recording it in a file that only the agent can access. */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { OneRun } from "../deps.ts";
 
@@ -14,7 +14,7 @@ export function oneRun(file: string): OneRun {
         writeFileSync(file, assignment, { flush: true });
         taken = assignment;
       } catch {
-        taken = ""; // what cannot be remembered is not begun
+        taken = ""; // an assignment that cannot be recorded is not started
       }
       return taken === assignment;
     },

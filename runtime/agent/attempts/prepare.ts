@@ -29,21 +29,21 @@ export function layoutOf(deps: AgentDeps, run: Run, attempt: number): RunLayout 
   return runLayout(deps.files.root, { runUid, attempt, ...(workspace === undefined ? {} : { workspace }) });
 }
 
-/** Where the source of a function lies: in its working directory, but a clone never mixes with the files of a workspace. */
+/** A function's source is in its working directory, except that a Git clone is kept separate from the files of a workspace. */
 export const sourceDirectory = ({ source }: Run["spec"], layout: RunLayout): string =>
   source?.repoURL !== undefined && layout.workspace !== undefined ? layout.source : layout.workingDirectory;
 
-/** The answer of the preparation, and what the program is started with. */
+/** The result of the preparation, and the inputs for starting the program. */
 export interface Prepared {
   readonly event: AttemptEvent;
-  /** Absolute path of the script; none when the arguments are the command. */
+  /** The absolute path of the script. Absent if the arguments are the whole command. */
   readonly script?: string;
   readonly variables?: ProgramEnvironment;
-  /** Of a Run that shares, in their place. */
+  /** Replaces `variables` for a Run that shares its environment with other Runs. */
   readonly shared?: SharedVariables;
 }
 
-/** Reads what the Run refers to, makes the directories of the attempt, and puts its source in place. */
+/** Reads the Run's Secrets and ConfigMaps, creates the attempt's directories, and writes or clones the source. */
 export async function prepare(
   { deps, pools, workspaces }: AttemptDeps & { readonly workspaces: Workspaces },
   run: Run,
@@ -56,10 +56,10 @@ export async function prepare(
     variables = await programEnvironment(run.spec, lookup);
     if (layout.workspace !== undefined) await prepareShared(deps, workspaces, run, layout.workspace, signal);
     await prepareRun(deps.files, layout);
-    // The bodies of calls to shell functions lie there.
+    // This directory holds the request bodies for shell functions.
     if (run.spec.mode?.function !== undefined) await deps.files.makeDirectory(layout.inputs);
     signal.throwIfAborted();
-    const script = await placeSource({ deps, pools }, lookup, run, layout, signal);
+    const script = await writeSource({ deps, pools }, lookup, run, layout, signal);
     const shared =
       sharesIn(run) === undefined ? undefined : await sharedVariables(deps.files, run, layout, variables.env);
     return {
@@ -73,14 +73,14 @@ export async function prepare(
     const message = errorMessage(error);
     const failed = (reason: RunFailureReason, text = message): Prepared => ({
       event: { type: "FAILED", reason, message: text },
-      // Whoever tells of the failure must know what to leave out.
+      // The secret values are needed to mask the failure message.
       ...(variables && { variables }),
     });
     if (error instanceof MissingReferenceError) return failed("SecretNotAvailable");
     if (error instanceof WorkspaceLostError) return failed("WorkspaceLost");
     if (error instanceof SharedFileError) return failed("StartFailed");
     if (error instanceof SourceFailedError) return failed("SourceFailed");
-    return failed("StartFailed", `the directories of the Run cannot be made: ${message}`);
+    return failed("StartFailed", `could not create the Run's directories: ${message}`);
   }
 }
 
@@ -101,7 +101,7 @@ async function prepareShared(
   const uid = workspace?.metadata.uid;
   if (workspace === undefined || uid === undefined) throw new WorkspaceLostError(`workspace ${name} was deleted`);
   if (workspace.status?.boundPodUID !== deps.self.podUid || workspace.status.phase === "Lost") {
-    throw new WorkspaceLostError(`workspace ${name} is not bound to this Pod; its files are gone`);
+    throw new WorkspaceLostError(`workspace ${name} is not bound to this Pod, so its files are lost`);
   }
   await workspaces.prepare(workspace, (used) => prepareWorkspace(deps.files, layout, { uid, used }));
 }
@@ -115,7 +115,7 @@ async function findWorkspace(
   return workspaces.get(name) ?? orNothing(client.of(persistentWorkspaces).get({ name, namespace }));
 }
 
-async function placeSource(
+async function writeSource(
   { deps: { files, git }, pools }: AttemptDeps,
   lookup: Lookup,
   run: Run,
@@ -124,7 +124,7 @@ async function placeSource(
 ): Promise<string | undefined> {
   const { source, mode } = run.spec;
   if (source?.inline !== undefined) {
-    // The source of a function lies where its handler finds other modules and files.
+    // A function's source is written to the directory in which its handler looks for other modules and files.
     const path =
       source.inlinePath === undefined
         ? undefined

@@ -10,21 +10,21 @@ import type { AgentDeps } from "../deps.ts";
 import { patiently } from "../retry.ts";
 
 /**
- * What came of a write: stored (by this call, or by an earlier one whose answer was lost), or not ours to write. `basis` is
- * the resourceVersion that it replaced, where that is known.
+ * The result of a status write. `written` means that this call, or an earlier call whose response was lost, stored the status.
+ * `fenced` means that this agent may no longer write it. `basis` is the resourceVersion that the write replaced, if known.
  */
 export type Written =
   | { readonly kind: "written"; readonly run: Run; readonly basis: string | undefined }
   | { readonly kind: "fenced" };
 
-/** An answer that says nothing about the object: it is asked again. A permission that is missing may be given later. */
+/** Whether a request should be retried. This includes 401 and 403, because a missing permission may be granted later. */
 export const isTransientApiError = (error: unknown): boolean =>
   error instanceof TransportError ||
   isConflict(error) ||
   (error instanceof StatusError && (error.code >= 500 || [401, 403, 429].includes(error.code)));
 
-/** Whether the Run is assigned to this very Pod under this very assignment, and has not ended. */
-export function isOurs(run: Run, deps: AgentDeps, epoch: number): boolean {
+/** Whether the Run is assigned to this Pod in this epoch, and has not ended. */
+export function isAssignedHere(run: Run, deps: AgentDeps, epoch: number): boolean {
   const { status } = run;
   return (
     status?.assignedPodUID === deps.self.podUid &&
@@ -35,12 +35,12 @@ export function isOurs(run: Run, deps: AgentDeps, epoch: number): boolean {
 }
 
 /**
- * Writes the move that `eventAt` describes, on the resourceVersion that it was decided on. Lost answers and conflicts
- * are settled by a live read: as long as the Run is ours and the move is still open it is tried again.
+ * Writes the transition that `eventAt` causes, with the resourceVersion that the decision was based on. After a conflict or a lost
+ * response, it reads the Run from the API server. It retries while the Run is assigned here and the transition is still possible.
  *
- * @param isDone whether a Run that was read live shows that an earlier try of this write was stored
+ * @param isDone checks whether the Run from the API server shows that an earlier try was stored
  */
-export async function writeMove(
+export async function writeTransition(
   deps: AgentDeps,
   first: Run,
   eventAt: (now: number) => RunEvent,
@@ -57,12 +57,12 @@ export async function writeMove(
         const live = await readLive(deps, first);
         if (live === undefined) return { kind: "fenced" };
         if (isDone(live)) return { kind: "written", run: live, basis: undefined };
-        if (!isOurs(live, deps, epoch)) return { kind: "fenced" };
+        if (!isAssignedHere(live, deps, epoch)) return { kind: "fenced" };
         run = live;
       }
-      if (!isOurs(run, deps, epoch)) return { kind: "fenced" };
+      if (!isAssignedHere(run, deps, epoch)) return { kind: "fenced" };
       const moved = step(runMachine, restoreRun(run.status), eventAt(deps.clock.now()));
-      // The chart has no such move from here: somebody else has moved the Run on.
+      // The statechart has no such transition from this phase, so another writer has changed the Run.
       if (!moved.changed) return { kind: "fenced" };
       mustRead = true;
       try {

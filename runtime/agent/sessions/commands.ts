@@ -9,11 +9,11 @@ import {
   type ExecutorClient,
   ExecutorUnavailableError,
 } from "#runtime/executor-client.ts";
+import { Semaphore } from "../semaphore.ts";
 import { dequeuedEvent, lastEventOf, startFailureOf } from "./command-result.ts";
 import type { Operation, OperationEvent } from "./operation.ts";
 import type { SessionPaths } from "./paths.ts";
 import { shellArguments } from "./shell.ts";
-import { Turns } from "./turns.ts";
 
 export interface CommandDeps {
   readonly clock: Clock;
@@ -46,18 +46,18 @@ export class Commands {
   readonly #deps: CommandDeps;
   readonly #paths: SessionPaths;
   readonly #closed: AbortSignal;
-  readonly #turns: Turns;
+  readonly #slots: Semaphore;
 
   /** @param closed aborted when the session closes */
   constructor(deps: CommandDeps, paths: SessionPaths, closed: AbortSignal) {
     this.#deps = deps;
     this.#paths = paths;
     this.#closed = closed;
-    this.#turns = new Turns(deps.parallelism, deps.queueSize);
+    this.#slots = new Semaphore(deps.parallelism);
   }
 
   get isQueueFull(): boolean {
-    return this.#turns.isFull;
+    return !this.#slots.hasFreeSlot && this.#slots.queueLength >= this.#deps.queueSize;
   }
 
   /** The commands of this session that the executor still has from before a restart of the agent. */
@@ -77,12 +77,12 @@ export class Commands {
     const hasDefault = command.timeoutMs === undefined && !operation.background;
     const clearTimeout = this.#stopAfter(operation, command.timeoutMs);
     try {
-      if (operation.needsTurn && !(await this.#turns.take(AbortSignal.any([operation.stopped, this.#closed])))) {
+      if (operation.needsTurn && !(await this.#slots.acquire(AbortSignal.any([operation.stopped, this.#closed])))) {
         if (!this.#closed.aborted) operation.add(dequeuedEvent(operation.stopped.reason));
         return;
       }
       if (await this.#start(operation, command)) await this.#follow(operation, hasDefault ? defaultMs : undefined);
-      if (operation.needsTurn) this.#turns.give();
+      if (operation.needsTurn) this.#slots.release();
     } finally {
       clearTimeout();
     }
@@ -91,9 +91,9 @@ export class Commands {
   /** Follows a command from {@link findExisting} to its end. */
   async resume(operation: Operation): Promise<void> {
     operation.state = "Running";
-    if (operation.needsTurn && !(await this.#turns.take(this.#closed))) return;
+    if (operation.needsTurn && !(await this.#slots.acquire(this.#closed))) return;
     await this.#follow(operation, operation.background ? undefined : this.#deps.terminalTimeoutMs);
-    if (operation.needsTurn) this.#turns.give();
+    if (operation.needsTurn) this.#slots.release();
   }
 
   /** @returns how many bytes of input the command has received */

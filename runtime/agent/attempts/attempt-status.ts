@@ -1,0 +1,82 @@
+/** The status writes of an attempt: the claim, and the result. */
+import type { Run } from "#api/kinds/run.ts";
+import { retryOf } from "#api/runs.ts";
+import { asError } from "#kube/outcome.ts";
+import type { AttemptEvent } from "#machines/attempt.ts";
+import { type AttemptOutcome, failure, outcomeEvent, withoutOutputs } from "#machines/attempt-outcome.ts";
+import type { RunEvent } from "#machines/run.ts";
+import { patiently } from "../retry.ts";
+import type { Attempt, AttemptContext } from "./attempt.ts";
+import { type Written, writeTransition } from "./run-status-writer.ts";
+
+/** Writes a transition of the Run, and masks secret values in its message. */
+export async function writeStatus(
+  { deps, life, onWritten }: AttemptContext,
+  attempt: Attempt,
+  eventAt: (now: number) => RunEvent,
+  isDone: (live: Run) => boolean,
+): Promise<Written> {
+  const masked = (now: number) => {
+    const event = eventAt(now);
+    return "message" in event && event.message !== undefined
+      ? { ...event, message: attempt.log.mask(event.message) }
+      : event;
+  };
+  const written = await writeTransition(deps, attempt.run, masked, isDone, life);
+  if (written.kind === "written" && !life.aborted) onWritten(written.run, written.basis);
+  return written;
+}
+
+export function writeClaim(context: AttemptContext, attempt: Attempt, epoch: number): Promise<Written> {
+  return writeStatus(
+    context,
+    attempt,
+    (now) => ({ type: "CLAIM", now }),
+    // Only the agent of the assigned Pod can claim a Run, so this agent claimed a Run that is Running in this epoch.
+    (live) => live.status?.phase === "Running" && live.status.assignmentEpoch === epoch,
+  );
+}
+
+/**
+ * Writes the result of an attempt.
+ * @param howKilled describes how the program ended, if it was killed
+ */
+export async function reportOutcome(
+  context: AttemptContext,
+  attempt: Attempt,
+  outcome: AttemptOutcome,
+  howKilled: string | undefined,
+): Promise<AttemptEvent> {
+  const { clock, random, logger } = context.deps;
+  const signal = context.life;
+  try {
+    const isKilled = outcome.kind === "Cancelled" && howKilled !== undefined;
+    const result = isKilled ? { ...outcome, message: `${outcome.message}; ${howKilled}` } : outcome;
+    return await writeOutcome(context, attempt, result);
+  } catch (thrown) {
+    signal.throwIfAborted();
+    // A Run that never ends would occupy its slot forever, so it ends with the reason why it has no result.
+    const error = asError(thrown);
+    logger.error("attempt: the API server rejected the result", { ...attempt.logFields, error });
+    const write = () => writeOutcome(context, attempt, rejectedOutcome(outcome, error));
+    return await patiently(write, { clock, random, signal, isTransient: () => true, maxMs: 30_000 });
+  }
+}
+
+async function writeOutcome(context: AttemptContext, attempt: Attempt, outcome: AttemptOutcome): Promise<AttemptEvent> {
+  const written = await writeStatus(
+    context,
+    attempt,
+    (now) => outcomeEvent(outcome, retryOf(attempt.run.spec), now),
+    // After the claim, either this agent or the controller that reassigned the Run may have written the status.
+    () => false,
+  );
+  return written.kind === "fenced" ? { type: "FENCED" } : { type: "REPORTED" };
+}
+
+/** The outcome that is reported instead when the API server rejects the program's result. */
+function rejectedOutcome(outcome: AttemptOutcome, { message }: Error): AttemptOutcome {
+  const why = `the API server rejected the program's result: ${message}`;
+  const hasFailed = outcome.kind !== "Succeeded" && "outputs" in outcome;
+  return (hasFailed ? withoutOutputs(outcome, why) : undefined) ?? failure({ reason: "OutputsInvalid", message: why });
+}

@@ -1,0 +1,56 @@
+import type { Run } from "#api/kinds/run.ts";
+import { keyOf } from "#api/meta.ts";
+import type { RunLayout } from "#files/layout.ts";
+import type { ExecutionId } from "#runtime/executor-client.ts";
+import type { AgentDeps, AttemptDeps } from "../deps.ts";
+import { AttemptLog } from "../logs/attempt-log.ts";
+import type { Workspaces } from "../storage/workspaces.ts";
+import { layoutOf } from "./prepare.ts";
+
+/** What an attempt needs from its agent. */
+export interface AttemptContext extends AttemptDeps {
+  readonly workspaces: Workspaces;
+  /** Aborted when the agent stops. Nothing may happen after that. */
+  readonly life: AbortSignal;
+  /** Called after the API server has stored a status write. `basis` is the resourceVersion that the write replaced. */
+  readonly onWritten: (run: Run, basis: string | undefined) => void;
+  /** Whether the Pod is terminating. */
+  readonly isLeaving: () => boolean;
+}
+
+/** The data of one attempt, which the runner shares with the code that performs its effects. */
+export class Attempt {
+  readonly log: AttemptLog;
+  /** The latest known version of the Run. */
+  run: Run;
+  /** The executor's boot ID from before the claim. */
+  bootId = "";
+  number: number;
+  layout: RunLayout;
+  readonly #deps: AgentDeps;
+
+  constructor(run: Run, deps: AgentDeps) {
+    this.#deps = deps;
+    this.log = new AttemptLog(deps);
+    this.run = run;
+    // The claim increments the attempt number of a Scheduled Run.
+    this.number = (run.status?.attempt ?? 0) + (run.status?.phase === "Scheduled" ? 1 : 0);
+    this.layout = layoutOf(deps, run, Math.max(1, this.number));
+  }
+
+  /** Takes the attempt number from the Run that the claim stored. */
+  markClaimed(run: Run): void {
+    this.run = run;
+    this.number = run.status?.attempt ?? this.number;
+    this.layout = layoutOf(this.#deps, run, this.number);
+  }
+
+  get id(): ExecutionId {
+    return { runUid: this.run.metadata.uid, attempt: Math.max(1, this.number) };
+  }
+
+  /** Identifies the attempt in the agent's log. */
+  get logFields() {
+    return { run: keyOf(this.run), ...this.id };
+  }
+}
