@@ -1,4 +1,4 @@
-/** Makes the synchronous Python client from the asynchronous one: they are the same but for the words that wait. */
+/** Generates the synchronous Python client from the asynchronous client, by removing `async`, `await` and the like. */
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 

@@ -12,10 +12,10 @@ import { renderReference } from "./generate-reference.ts";
 import { renderWorkerPrograms } from "./generate-worker-programs.ts";
 import { renderAll as renderStatecharts } from "./statecharts.ts";
 
-/** Texts by path from the root of the repository. */
+/** File contents by path, relative to the repository root. */
 export type Files = ReadonlyMap<string, string>;
 
-/** A generator: the texts that it makes, and the folders that hold nothing but them. */
+/** Renders files. `folders` contain only generated files, so any other file in them is deleted. */
 interface Generator {
   readonly render: () => Files | Promise<Files>;
   readonly folders: readonly string[];
@@ -32,7 +32,7 @@ const generators: readonly Generator[] = [
   { render: renderWorkerPrograms, folders: ["runtime/agent/functions/gen"] },
 ];
 
-/** Everything that is generated, freshly made. */
+/** Renders every generated file. */
 export async function renderAll(): Promise<Map<string, string>> {
   const files = new Map<string, string>();
   for (const { render } of generators) {
@@ -54,7 +54,7 @@ export async function staleFiles(root: string): Promise<string[]> {
   return stale;
 }
 
-/** Writes what differs, and deletes what is no longer generated. Answers the paths. */
+/** Writes what differs, and deletes what is no longer generated. Returns the changed paths. */
 export async function writeAll(root: string): Promise<string[]> {
   const files = await renderAll();
   const changed: string[] = [];

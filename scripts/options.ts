@@ -5,7 +5,7 @@ export function wholeNumber(least = 0): (text: string) => number {
   return (text) => {
     const number = Number(text);
     if (Number.isSafeInteger(number) && number >= least && text.trim() !== "") return number;
-    throw new InvalidArgumentError(`It is no whole number of at least ${least}.`);
+    throw new InvalidArgumentError(`It must be an integer of at least ${least}.`);
   };
 }
 
@@ -13,7 +13,7 @@ export function wholeNumber(least = 0): (text: string) => number {
 export function positiveNumber(text: string): number {
   const number = Number(text);
   if (Number.isFinite(number) && number > 0) return number;
-  throw new InvalidArgumentError("It is no number above 0.");
+  throw new InvalidArgumentError("It must be a number above 0.");
 }
 
 /** Reads the value of an option that is a list of known names, with commas between them. */

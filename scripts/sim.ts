@@ -24,7 +24,9 @@ interface SimOptions {
 }
 
 const options = new Command("npm run sim --")
-  .description("Simulates all components in virtual time, with faults; each seed is a world of its own.")
+  .description(
+    "Simulates all components in virtual time, with injected failures. Each seed is an independent simulation.",
+  )
   .option("--seeds <n>", "how many worlds", wholeNumber(), 100)
   .option("--from <seed>", "the first of them", wholeNumber(), 1)
   .option("--seed <seed>", "one world instead", wholeNumber())

@@ -85,8 +85,8 @@ test("a commit without charts had none", async () => {
 
 test("charts that cannot be loaded, and refs that name nothing, are said to be so", async () => {
   await expect(chartsAt(root, commits.broken ?? "")).rejects.toThrow(/cannot be loaded: [\s\S]*nowhere is not defined/);
-  expect(() => resolve(root, "nonsense")).toThrow('"nonsense" names no commit here');
-  expect(() => resolve(root, "--all")).toThrow('"--all" names no commit here');
+  expect(() => resolve(root, "nonsense")).toThrow('"nonsense" is not a commit in this repository');
+  expect(() => resolve(root, "--all")).toThrow('"--all" is not a commit in this repository');
   await expect(run(root, undefined)).rejects.toThrow("npm run statecharts:diff -- <git-ref>");
 });
 

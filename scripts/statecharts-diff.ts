@@ -38,7 +38,8 @@ function git(root: string, ...args: readonly string[]): string | undefined {
 /** The commit that a ref names. */
 export function resolve(root: string, ref: string): string {
   const commit = git(root, "rev-parse", "--verify", "--quiet", "--end-of-options", `${ref}^{commit}`);
-  if (commit === undefined) throw new DiffError(`"${ref}" names no commit here; fetch it first, or give another ref`);
+  if (commit === undefined)
+    throw new DiffError(`"${ref}" is not a commit in this repository; fetch it first, or specify another ref`);
   return commit;
 }
 
@@ -95,7 +96,7 @@ export function report(diffs: readonly ChartDiff[], since: string): string {
     `# Statecharts since ${since}`,
     "",
     markdownTable(["Chart", "Change", "What", "Name", "How"], rows),
-    "Green was added, red was removed, yellow was altered, grey is as it was.",
+    "Added parts are green, removed parts are red, changed parts are yellow, and unchanged parts are grey.",
     "",
     "```mermaid",
     `${diffMermaid(diffs)}\`\`\``,

@@ -29,10 +29,10 @@ test("a phase, or a chart, that goes together with its moves goes too early", ()
   const { run, "workflow-run": workflowRun } = note.charts;
   if (run === undefined || workflowRun === undefined) throw new RangeError("charts");
   expect(earlyRemovals({ release: "1.0.0", charts: { run, "workflow-run": workflowRun } }, phasesOf)).toEqual([
-    "release 1.0.0 writes the phase Failed of run: the schema must keep it for one more",
-    "release 1.0.0 writes the phase Timeout of run: the schema must keep it for one more",
-    "release 1.0.0 writes the phase Cancelled of run: the schema must keep it for one more",
-    "release 1.0.0 has the workflow-run chart: it can go one release later",
+    "release 1.0.0 writes the phase Failed of run: the schema must keep that phase for one more release",
+    "release 1.0.0 writes the phase Timeout of run: the schema must keep that phase for one more release",
+    "release 1.0.0 writes the phase Cancelled of run: the schema must keep that phase for one more release",
+    "release 1.0.0 uses the workflow-run statechart, so keep it for one more release",
   ]);
 });
 

@@ -40,11 +40,15 @@ export function earlyRemovals(
 ): string[] {
   return Object.entries(charts).flatMap(([chart, { table }]) => {
     const phases = phasesOf(chart);
-    if (phases === undefined) return [`release ${release} has the ${chart} chart: it can go one release later`];
+    if (phases === undefined)
+      return [`release ${release} uses the ${chart} statechart, so keep it for one more release`];
     const written = new Set([...Object.keys(table.moves), ...Object.values(table.moves).flat()]);
     return [...written]
       .filter((phase) => !phases.includes(phase))
-      .map((phase) => `release ${release} writes the phase ${phase} of ${chart}: the schema must keep it for one more`);
+      .map(
+        (phase) =>
+          `release ${release} writes the phase ${phase} of ${chart}: the schema must keep that phase for one more release`,
+      );
   });
 }
 
@@ -64,10 +68,13 @@ export function staleNote(
 ): string[] {
   const { release } = JSON.parse(note) as Released;
   if (release === next) return []; // the release under way
-  if (newest === undefined) return release === null ? [] : [`${path} is of release ${release}, which has no tag`];
+  if (newest === undefined)
+    return release === null ? [] : [`${path} describes release ${release}, which has no Git tag`];
   // A release without a note is from before there were any.
   if (newest.note === undefined || newest.note === note) return [];
-  return [`${path} is not what release ${newest.tag} has there: only \`npm run statecharts:release\` changes it`];
+  return [
+    `${path} differs from its content in release ${newest.tag}; only \`npm run statecharts:release\` may change it`,
+  ];
 }
 
 function git(root: string, ...args: readonly string[]): string | undefined {

@@ -10,7 +10,7 @@ import { renderAll, testsOf } from "./statecharts.ts";
 const root = join(import.meta.dirname, "..");
 const files = renderAll();
 
-test.each([...files])("%s is what the machines say (run npm run statecharts)", (path, text) => {
+test.each([...files])("%s matches the machines (run npm run statecharts)", (path, text) => {
   expect(readFileSync(join(root, path), "utf8")).toBe(text);
 });
 
@@ -23,7 +23,7 @@ test.each(lifecycles)(
   ({ name, machine }) => {
     const page = files.get(`docs/statecharts/${name}.md`) ?? "";
     expect(page).toContain("```mermaid\nstateDiagram-v2");
-    for (const heading of ["States", "Transitions", "Who moves what", "Reasons", "Tests"]) {
+    for (const heading of ["States", "Transitions", "Allowed phase changes", "Reasons", "Tests"]) {
       expect(page).toContain(`\n## ${heading}\n`);
     }
     for (const reason of describe(machine).transitions.flatMap((transition) => transition.reasons)) {
@@ -45,7 +45,7 @@ test("a chart that changes makes its page stale", () => {
   expect(changed).not.toBe(files.get("docs/statecharts/run.md"));
 });
 
-test("no page is left of a chart that is gone", () => {
+test("a removed statechart leaves no page behind", () => {
   const found = readdirSync(join(root, "docs/statecharts")).map((name) => `docs/statecharts/${name}`);
   expect(found.sort()).toEqual([...files.keys()].sort());
 });

@@ -25,17 +25,26 @@ function index(charts: readonly Lifecycle[]): string {
   });
   return `# Statecharts
 
-Everything that changes over time is one of these charts, and the chart is the code: the machine in \`machines/\` decides
-every phase that is ever written, the API server refuses a move that is not in it, the tests walk every path of it, and
-these pages are generated from it by \`npm run statecharts\`. How to change one: [statecharts.md](../statecharts.md).
+A statechart defines the lifecycle of a Run, an attempt, a session, a workspace, a workflow run, a job or a step. The machines in
+\`machines/\` decide which phase is written to a status, and the API server rejects a phase change that the statechart of the kind
+does not allow. The tests walk every path of each statechart. \`npm run statecharts\` generates these pages from the same machines.
+To change a statechart, see [statecharts.md](../statecharts.md).
 
-${markdownTable(["Chart", "What it is", "Stored in", "States", "Transitions"], rows)}
-How to read a page: an event is what the observer made of the objects and the clock; of several branches the first one
-whose guard holds is taken; an event that no branch takes changes nothing and writes nothing. Effects are what happens
-after the status was written. One status write may carry several transitions, so the moves that the API server admits
-are all that can be reached along the chart.
+Runtime pools and schedules have no statechart. Their controllers use planners, which compute the next actions from the current
+objects and the time.
 
-The phases Ready and Finalizing of a Run belong to sessions and functions. Inside their agent both live by the chart session.
+${markdownTable(["Statechart", "Description", "Stored in", "States", "Transitions"], rows)}
+## How to read these pages
+
+- An observer derives each **event** from the Kubernetes objects and the clock.
+- If an event has several transitions, the first transition whose **guard** is true is taken.
+- An event that matches no transition changes nothing, and the status is not written.
+- **Effects** run after the status has been written.
+- One status write can contain several transitions. The API server therefore accepts a change to any phase that is reachable from
+  the current phase.
+
+Only sessions and functions use the Run phases \`Ready\` and \`Finalizing\`. Inside the agent, both follow the
+[session](session.md) statechart.
 `;
 }
 
@@ -55,9 +64,9 @@ ${stateTable(model)}
 ## Transitions
 
 ${transitionTable(model)}
-## Who moves what
+## Allowed phase changes
 
-What one status write of each writer may do to the phase.
+This table shows the phase changes that each component may make in one status write.
 
 ${writerTable(model)}
 ## Reasons
@@ -71,7 +80,7 @@ ${testList(each)}`;
 /** The reasons that a chart may record, with what they mean. */
 function reasonTable({ transitions }: ChartModel): string {
   const named = [...new Set(transitions.flatMap((transition) => transition.reasons))].sort();
-  if (named.length === 0) return "It records none.\n";
+  if (named.length === 0) return "This statechart records no reasons.\n";
   const rows = named.map((name) => {
     const from = transitions.filter((transition) => transition.reasons.includes(name)).map(({ id }) => `\`${id}\``);
     const { meaning, advice } = reasons[name as Reason];
@@ -80,34 +89,47 @@ function reasonTable({ transitions }: ChartModel): string {
   return markdownTable(["Reason", "Meaning", "What to do", "Recorded by"], rows);
 }
 
-/** Charts whose behaviour tables and oracles stand together with those of their relatives. */
+/** Statecharts that share their test file and oracles with related statecharts. */
 const families: Readonly<Record<string, string>> = {
   ...{ "workflow-run": "workflow", job: "workflow", step: "workflow" },
   ...{ "job-matrix": "workflow-groups", "job-workflow": "workflow-groups", "step-action": "workflow-groups" },
 };
 
-/** Charts that are so small that their generated paths say everything. */
+/** Statecharts that are small enough for the generated paths to cover them completely. */
 const withoutTable: ReadonlySet<string> = new Set(["step-gate", "workflow-action"]);
 
 /** Where a chart is tested, from the root of the repository. */
 export function testsOf({ name, persistence }: Lifecycle): readonly (readonly [path: string, what: string])[] {
   const family = families[name] ?? name;
   return [
-    ...(withoutTable.has(name) ? [] : ([[`machines/${family}.test.ts`, "what it does, case by case"]] as const)),
-    [`test/model/samples/${name}.ts`, "the events that its paths are made of"],
-    [`test/model/oracles/${family}.ts`, "what must hold after every move, written down without looking at the chart"],
-    ["test/model/paths.test.ts", "its paths, on the pure machine and through the status"],
-    [`test/model/arrangements/${name}.ts`, "how the real components are brought to fire each event"],
-    ["test/model/components.test.ts", "its paths, by the real components on the embedded API server"],
-    ["test/model/mutants.test.ts", "faults put into it are found"],
-    ["test/model/rules.test.ts", "who may move what, by its edges and by the machine"],
+    ...(withoutTable.has(name)
+      ? []
+      : ([[`machines/${family}.test.ts`, "tests the behaviour with individual cases"]] as const)),
+    [`test/model/samples/${name}.ts`, "defines the sample events from which paths are generated"],
+    [
+      `test/model/oracles/${family}.ts`,
+      "defines the invariants that must hold after every transition, independently of the statechart",
+    ],
+    ["test/model/paths.test.ts", "walks every path, both on the machine alone and through the stored status"],
+    [`test/model/arrangements/${name}.ts`, "makes the real components produce each event"],
+    ["test/model/components.test.ts", "walks the paths with the real components on the embedded API server"],
+    ["test/model/mutants.test.ts", "checks that the tests detect bugs that are injected into the statechart"],
+    ["test/model/rules.test.ts", "checks that the allowed phase changes match the machine's behaviour"],
     ...(persistence?.path === ""
       ? ([
-          ["test/model/enforcement.test.ts", "the embedded API server admits exactly its moves"],
-          ["test/model/policies.test.ts", "the admission policies admit exactly the moves of each identity"],
+          [
+            "test/model/enforcement.test.ts",
+            "checks that the embedded API server accepts only the allowed phase changes",
+          ],
+          [
+            "test/model/policies.test.ts",
+            "checks that the admission policies accept only the phase changes of each identity",
+          ],
         ] as const)
       : []),
-    ...(persistence === undefined ? ([["test/model/restart.test.ts", "crashes at every step"]] as const) : []),
+    ...(persistence === undefined
+      ? ([["test/model/restart.test.ts", "simulates a crash at every step"]] as const)
+      : []),
   ];
 }
 

@@ -75,9 +75,7 @@ async function endToEnd(title: string, kubeconfig: string | undefined, directory
     // A local cluster has nothing of which our way would be a part.
     if (directory === "") {
       const floor = await bench.floor(messageBytes, printed);
-      console.log(
-        `${messageBytes}-byte lines, the log of a container of its own, without us: ${floor.toFixed(1)} MB/s`,
-      );
+      console.log(`${messageBytes}-byte lines, a plain container's log, without kruntimes: ${floor.toFixed(1)} MB/s`);
     }
     const { printedMB, receivedMB, seconds, cpu } = await bench.throughput(
       messageBytes,

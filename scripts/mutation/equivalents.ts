@@ -123,7 +123,7 @@ export const equivalents: readonly Equivalent[] = [
     file: "workflows/github/workflow.ts",
     line: "const [first, ...others] = job.steps ?? [];",
     replacements: ['["Stryker was here"]'],
-    why: "a text is no step that sets up a job, either",
+    why: "a string is not a job setup step either",
   },
   {
     file: "extension-api/pod-logs/position.ts",

@@ -32,7 +32,7 @@ export async function readOciImage(
   const json = async <T>(path: string) => JSON.parse(await readFile(path, "utf8")) as T;
   const index = await json<{ readonly manifests: readonly Descriptor[] }>(join(scratch, "index.json")).catch(
     (cause: unknown) => {
-      throw new Error(`${file} is no OCI archive`, { cause });
+      throw new Error(`${file} is not an OCI archive`, { cause });
     },
   );
   const [descriptor, ...others] = index.manifests;

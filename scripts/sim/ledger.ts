@@ -23,7 +23,7 @@ export class Ledger {
 export function parseLedger(text: string): number[] {
   const lines = text.split("\n").slice(0, -1);
   return lines.map((line, index) => {
-    if (!/^\d+$/.test(line)) throw new Error(`line ${index + 1} of the list of clean seeds is no seed: ${line}`);
+    if (!/^\d+$/.test(line)) throw new Error(`line ${index + 1} of the list of clean seeds is not a seed: ${line}`);
     return Number(line);
   });
 }

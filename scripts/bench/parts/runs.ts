@@ -78,7 +78,7 @@ export async function taskRuns(site: Site, table: Table, repeats: number): Promi
     table.add("writes for a Run after its creation", ((await site.writes()) - before) / count - 1, { budget: "3" });
     if (cpu.length > 0)
       table.add(
-        "CPU ms for a Run, all of ours",
+        "CPU ms for a Run, all components",
         cpu.reduce((sum, [name, ms]) => sum + (isOurs(name) ? ms : 0), 0) / count,
         { budget: "15 ms" },
       );

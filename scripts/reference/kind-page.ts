@@ -3,7 +3,7 @@ import type { KindEntry } from "#api/crd/kinds.ts";
 import { type Structural, structural } from "#api/crd/structural.ts";
 import { type CelRule, patterns } from "#api/schema.ts";
 import { unsupportedEntries } from "#api/unsupported.ts";
-import { cell, code, table } from "./markdown.ts";
+import { cell, code, table } from "../markdown.ts";
 
 /** File name of the page of a kind. */
 export function pageName({ resource }: KindEntry): string {
@@ -35,14 +35,14 @@ export function kindPage(entry: KindEntry): string {
     ...fieldSection("Status", "status", structural(entry.status)),
     ...ruleSection(entry),
     ...section(
-      "Refused",
-      "These fields are declared, and refused at creation with the advice.",
-      ["Field", "Why", "Advice"],
-      refusals(entry),
+      "Unsupported fields",
+      "The schema declares these fields, but kruntimes rejects an object that is created with one of them.",
+      ["Field", "Error", "What to do"],
+      unsupportedRows(entry),
     ),
     ...section(
       "Columns",
-      "Columns of `kubectl get`; those in brackets with `-o wide` only.",
+      "`kubectl get` shows these columns. Columns in parentheses appear only with `-o wide`.",
       ["Column", "Source", "Meaning"],
       entry.columns.map(({ name, priority, jsonPath, description }) => [
         priority === 1 ? `(${name})` : name,
@@ -69,7 +69,7 @@ function nameText({ name }: KindEntry): string {
 }
 
 function fieldSection(title: string, path: string, node: Structural): string[] {
-  const head = ["Field", "Type", "Bounds", "Default", "Description"];
+  const head = ["Field", "Type", "Constraints", "Default", "Description"];
   const intro = `${node.description} Fields marked with * are required.`;
   return section(title, intro, head, fieldRows(path, node));
 }
@@ -79,8 +79,8 @@ function fieldRows(path: string, node: Structural): string[][] {
   return Object.entries(node.properties ?? {}).flatMap(([name, field]) => {
     const at = `${path}.${name}`;
     const star = node.required?.includes(name) ? " *" : "";
-    const standard = field.default === undefined ? "" : code(JSON.stringify(field.default));
-    const row = [code(at) + star, cell(typeOf(field)), bounds(field), standard, cell(field.description ?? "")];
+    const defaultValue = field.default === undefined ? "" : code(JSON.stringify(field.default));
+    const row = [code(at) + star, cell(typeOf(field)), bounds(field), defaultValue, cell(field.description ?? "")];
     return [row, ...innerRows(at, field)];
   });
 }
@@ -107,11 +107,11 @@ function bounds(node: Structural): string {
 }
 
 const patternWords: ReadonlyMap<string, string> = new Map([
-  [patterns.duration, "a duration: `250ms`, `90s`, `5m`, `1h30m`"],
+  [patterns.duration, "a duration, such as `250ms`, `90s`, `5m` or `1h30m`"],
   [patterns.subdomain, "a DNS name"],
   [patterns.label, "a DNS label"],
-  [patterns.dataKey, "letters, digits, `-`, `_` and `.`, not beginning with `..`"],
-  [patterns.relativePath, "a path without leading `/`, `.` and `..`"],
+  [patterns.dataKey, "letters, digits, `-`, `_` and `.`, not starting with `..`"],
+  [patterns.relativePath, "a relative path without `.` or `..` segments"],
   [patterns.workingPath, "a relative path without `..`, which may start with `./`"],
 ]);
 
@@ -126,7 +126,7 @@ function ownBounds(node: Structural): string[] {
     ...range(node.minimum, node.maximum, ""),
     ...range(node.minLength, node.maxLength, " characters"),
     ...range(node.minItems, node.maxItems, " items"),
-    ...range(node.minProperties, node.maxProperties, " members"),
+    ...range(node.minProperties, node.maxProperties, " entries"),
     ...(node.pattern === undefined ? [] : [patternWords.get(node.pattern) ?? code(node.pattern)]),
   ];
 }
@@ -135,7 +135,12 @@ function ruleSection({ spec, status }: KindEntry): string[] {
   const rows = [...rulesOf("spec", structural(spec)), ...rulesOf("status", structural(status))].map(
     ([path, { rule, message }]) => [code(path), cell(message), code(rule)],
   );
-  return section("Rules", "The API server checks these rules (CEL).", ["Field", "Meaning", "Rule"], rows);
+  return section(
+    "Rules",
+    "The API server enforces these CEL validation rules.",
+    ["Field", "Error message", "Rule"],
+    rows,
+  );
 }
 
 function rulesOf(path: string, node: Structural): (readonly [string, CelRule])[] {
@@ -147,7 +152,7 @@ function rulesOf(path: string, node: Structural): (readonly [string, CelRule])[]
   ];
 }
 
-function refusals({ resource }: KindEntry): string[][] {
+function unsupportedRows({ resource }: KindEntry): string[][] {
   return unsupportedEntries
     .filter(({ kind }) => kind === resource.kind)
     .map(({ path, message, advice }) => [code(path.replace(/\.(steps|env)\.\*/g, ".$1[]")), message, cell(advice)]);
