@@ -13,29 +13,29 @@ export function controllerExposition(controllers: readonly Controller[], tally: 
     {
       name: `${prefix}passes_total`,
       type: "counter",
-      help: "Passes by how they ended.",
+      help: "Number of reconcile passes, by outcome.",
       samples: seen.flatMap(({ controller, outcomes }) =>
         Object.entries(outcomes).map(([outcome, value]) => ({ labels: { controller, outcome }, value })),
       ),
     },
     counter(
       "pass_seconds_total",
-      "Time spent in passes.",
+      "Total time spent in reconcile passes.",
       each(({ busyMs }) => busyMs / 1000),
     ),
     counter(
       "overdue_total",
-      "Passes that took longer than their deadline.",
+      "Number of reconcile passes that exceeded their deadline.",
       each(({ overdue }) => overdue),
     ),
     gauge(
       "queue_depth",
-      "Keys that wait for a pass.",
+      "Number of keys waiting to be reconciled.",
       each(({ queue }) => queue.depth),
     ),
     gauge(
       "queue_delayed",
-      "Keys whose time has not come.",
+      "Number of keys scheduled to be reconciled later.",
       each(({ queue }) => queue.delayed),
     ),
     ...tally.metrics(prefix),

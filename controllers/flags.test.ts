@@ -51,9 +51,21 @@ test.each([
   ["no image", ["--agent-role=r"], "kruntimes controller: --image is missing"],
   ["no role for agents", ["--image=i"], "--agent-role is missing"],
   ["an unknown pull policy", [...needed, "--image-pull-policy=Sometimes"], "one of Always, IfNotPresent, Never"],
-  ["resources that are no JSON", [...needed, "--agent-resources=1Gi"], "is no core/v1 ResourceRequirements as JSON"],
-  ["resources of another shape", [...needed, '--agent-resources={"cpu":"1"}'], "is no core/v1 ResourceRequirements"],
-  ["a TTL without a unit", [...needed, "--workspace-ttl=5"], "--workspace-ttl=5 is no duration; write 30m or 1h"],
+  [
+    "resources that are no JSON",
+    [...needed, "--agent-resources=1Gi"],
+    "is not a valid core/v1 ResourceRequirements object; use JSON",
+  ],
+  [
+    "resources of another shape",
+    [...needed, '--agent-resources={"cpu":"1"}'],
+    "is not a valid core/v1 ResourceRequirements",
+  ],
+  [
+    "a TTL without a unit",
+    [...needed, "--workspace-ttl=5"],
+    "--workspace-ttl=5 is not a duration; use a value such as 30m or 1h",
+  ],
 ])("%s is refused with what to write", (_, args, message) => {
   expect(() => parseFlags(args, env)).toThrow(message);
 });

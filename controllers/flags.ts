@@ -91,7 +91,10 @@ function resources(name: string, text: string | undefined): ClusterSettings["age
     // said below
   }
   const example = JSON.stringify(defaultAgentResources);
-  throw new UsageError(component, `--${name}=${text} is no core/v1 ResourceRequirements as JSON, such as ${example}`);
+  throw new UsageError(
+    component,
+    `--${name}=${text} is not a valid core/v1 ResourceRequirements object; use JSON such as ${example}`,
+  );
 }
 
 function isResources(value: unknown): value is ClusterSettings["agentResources"] {
@@ -107,7 +110,8 @@ function isResources(value: unknown): value is ClusterSettings["agentResources"]
 
 function milliseconds(name: string, text: string): number {
   const ms = parseDuration(text);
-  if (ms === undefined) throw new UsageError(component, `--${name}=${text} is no duration; write 30m or 1h`);
+  if (ms === undefined)
+    throw new UsageError(component, `--${name}=${text} is not a duration; use a value such as 30m or 1h`);
   return ms;
 }
 

@@ -25,7 +25,7 @@ export async function main(args: readonly string[]): Promise<void> {
       // Its UID stands for the cluster: it marks the artifacts of the cluster in a store that others may share.
       const system = await deps.client.of(namespaces).get({ name: "kube-system" }, signal);
       const tally = createTally();
-      const passes = seconds("kruntimes_controller_reconcile_seconds", "Time of one pass.", "controller");
+      const passes = seconds("kruntimes_controller_reconcile_seconds", "Duration of a reconcile pass.", "controller");
       const controllers = createControllers(
         { ...deps, tally, onPass: (controller, ms) => passes.observe({ controller }, ms / 1000) },
         {

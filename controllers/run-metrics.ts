@@ -23,11 +23,17 @@ function counts(known: readonly string[]) {
  * by one clock, because `creationTimestamp` has whole seconds.
  */
 export function runMetrics({ runs, runtimes }: Pick<Informers, "runs" | "runtimes">, clock: Clock): () => Shown[] {
-  const queue = seconds("kruntimes_run_queue_seconds", "From the creation of a Run to its first Pod.");
-  const start = seconds("kruntimes_run_start_seconds", "From the creation of a Run to its first attempt.");
+  const queue = seconds(
+    "kruntimes_run_queue_seconds",
+    "Time from the creation of a Run until it is first assigned to a Pod.",
+  );
+  const start = seconds(
+    "kruntimes_run_start_seconds",
+    "Time from the creation of a Run until its first attempt starts.",
+  );
   const lag = seconds(
     "kruntimes_watch_lag_seconds",
-    "From the end of a Run, by the clock of its node, until the controller hears of it.",
+    "Time from the completion of a Run, by its node's clock, until the controller observes it.",
   );
   const finished = counts(["Succeeded", "Failed", "Timeout", "Cancelled"]);
   const failures = counts(runFailureReasons);
@@ -62,16 +68,28 @@ export function runMetrics({ runs, runtimes }: Pick<Informers, "runs" | "runtime
       queue,
       start,
       lag,
-      by("phase", "kruntimes_runs_finished_total", "counter", "Runs by how they ended.", finished.values),
-      by("reason", "kruntimes_run_failures_total", "counter", "Runs that failed or timed out.", failures.values),
+      by(
+        "phase",
+        "kruntimes_runs_finished_total",
+        "counter",
+        "Number of finished Runs, by final phase.",
+        finished.values,
+      ),
+      by(
+        "reason",
+        "kruntimes_run_failures_total",
+        "counter",
+        "Number of Runs that failed or timed out.",
+        failures.values,
+      ),
       by(
         "state",
         "kruntimes_slots",
         "gauge",
-        "Places for Runs on the ready replicas of all Runtimes, and Runs on their Pods.",
+        "Number of Run slots on the ready replicas of all Runtimes, and number of slots in use.",
         slots,
       ),
-      by("state", "kruntimes_runtimes", "gauge", "Runtimes by whether they are Degraded.", pools),
+      by("state", "kruntimes_runtimes", "gauge", "Number of healthy and degraded Runtimes.", pools),
     ];
   };
 }

@@ -29,10 +29,10 @@ export function runTrouble(old: RunStatus | undefined, status: RunStatus): Statu
   if (status.phase !== "Pending") return undefined;
   const pod = old.assignedPod ?? "its Pod";
   const lost = (status.attempts?.length ?? 0) > (old.attempts?.length ?? 0) ? status.attempts?.at(-1) : undefined;
-  if (lost === undefined) return { reason: "PodLost", message: `Pod ${pod} went before the Run had started` };
+  if (lost === undefined) return { reason: "PodLost", message: `Pod ${pod} was lost before the Run started` };
   return {
     reason: lost.reason ?? "AttemptLost",
-    message: `attempt ${lost.number} on Pod ${pod} is lost; the Run goes on`,
+    message: `attempt ${lost.number} on Pod ${pod} was lost; the Run will be retried`,
   };
 }
 
@@ -45,7 +45,8 @@ export function workspaceTrouble(
   const bound = findCondition(status.conditions as readonly Condition[] | undefined, "Bound");
   return {
     reason: "WorkspaceLost",
-    message: bound?.message ?? `Pod ${status.boundPod ?? ""} is gone, and its files with it`,
+    message:
+      bound?.message ?? `the files in the workspace were lost because Pod ${status.boundPod ?? ""} no longer exists`,
   };
 }
 
@@ -55,7 +56,8 @@ const asked: ReadonlySet<string | undefined> = new Set(["Stopped", "Terminated"]
 /** What is said of a workflow when it ends: one Event, whose reason is how. */
 export function workflowEnd(old: WorkflowRunStatus | undefined, status: WorkflowRunStatus): StatusEvent | undefined {
   if (!hasEnded(status.phase) || old?.phase === status.phase) return undefined;
-  if (status.phase === "Succeeded") return { type: "Normal", reason: "RunCompleted", message: "all jobs ended well" };
+  if (status.phase === "Succeeded")
+    return { type: "Normal", reason: "RunCompleted", message: "the workflow succeeded" };
   const type = asked.has(status.reason) ? "Normal" : "Warning";
   return { type, reason: status.reason ?? "Failed", message: status.message ?? "the workflow failed" };
 }
@@ -68,7 +70,11 @@ export function gatesWait(old: WorkflowRunStatus | undefined, status: WorkflowRu
   if (first === undefined || hasEnded(status.phase)) return undefined;
   const asks = first.message === undefined ? "" : `: ${first.message}`;
   const more = fresh.length === 1 ? "" : ` (and ${fresh.length - 1} more)`;
-  return { type: "Normal", reason: "WaitsForResume", message: `gate ${first.name}${more} waits to be resumed${asks}` };
+  return {
+    type: "Normal",
+    reason: "WaitsForResume",
+    message: `gate ${first.name}${more} is waiting to be resumed${asks}`,
+  };
 }
 
 function waitingGates(status: WorkflowRunStatus | undefined) {

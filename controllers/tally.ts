@@ -2,8 +2,9 @@ import type { Metric, Sample } from "#process/metrics.ts";
 
 /** What is counted beside passes and queues, with the names of its labels. */
 const counters = {
-  workflow_actions_total: "WorkflowActions answered, by action and outcome (the reason of a refusal).",
-  deprecated_fields_total: "Objects that asked for something by a deprecated field.",
+  workflow_actions_total:
+    "Number of completed WorkflowActions, by action and outcome. For a rejected action, the outcome is the reason.",
+  deprecated_fields_total: "Number of objects that used a deprecated field.",
 } as const;
 export type Counter = keyof typeof counters;
 

@@ -105,12 +105,12 @@ function requestIn(body: string): AdmissionRequest {
   try {
     review = JSON.parse(body);
   } catch (cause) {
-    throw new MalformedReviewError("the body is no JSON", { cause });
+    throw new MalformedReviewError("the body is not valid JSON", { cause });
   }
   const { apiVersion: version, kind, request } = Object(review) as { [field: string]: unknown };
   if (kind !== "AdmissionReview" || version !== apiVersion) {
     throw new MalformedReviewError(
-      `${shown(version)} ${shown(kind)} is not understood here; ${apiVersion} AdmissionReview is`,
+      `${shown(version)} ${shown(kind)} is not supported; expected ${apiVersion} AdmissionReview`,
     );
   }
   if (typeof request !== "object" || request === null || typeof Reflect.get(request, "uid") !== "string") {
@@ -119,7 +119,7 @@ function requestIn(body: string): AdmissionRequest {
   const { operation, subResource, namespace, kind: asked } = request as { [field: string]: unknown };
   const { group: ofGroup, kind: ofKind } = Object(asked) as { [field: string]: unknown };
   for (const [name, value] of Object.entries({ operation, subResource, namespace, group: ofGroup, kind: ofKind })) {
-    if (typeof (value ?? "") !== "string") throw new MalformedReviewError(`the ${name} of the request is no text`);
+    if (typeof (value ?? "") !== "string") throw new MalformedReviewError(`the ${name} of the request is not a string`);
   }
   return request as AdmissionRequest;
 }

@@ -19,9 +19,7 @@ export function changedByYaml(spec: unknown): string[] {
     const path = under("spec.jobs", id);
     const words = truthWords.get(id)?.join(", ");
     const named =
-      words === undefined
-        ? []
-        : [`${path}: YAML reads the keys ${words} as ${id}; put quotes around the one that you mean`];
+      words === undefined ? [] : [`${path}: YAML reads the unquoted keys ${words} as ${id}; put quotes around the key`];
     return [...named, ...inWork(job, path)];
   });
   return [...inputs, ...inWork(spec, "spec"), ...jobs];
@@ -39,5 +37,7 @@ function inWork(work: unknown, path: string): string[] {
 
 function inText(value: unknown, path: string): string[] {
   if (typeof value !== "number" || Number.isSafeInteger(value)) return [];
-  return [`${path}: it has arrived as the number ${value}, which may not be what was typed; put quotes around it`];
+  return [
+    `${path}: YAML read this value as the number ${value}, which may differ from what you typed; put quotes around it`,
+  ];
 }

@@ -55,11 +55,11 @@ function validatorOf(kind: Kind): ValidateFunction {
 export function formFault({ kind, object, oldObject }: Review): string | undefined {
   for (const [name, value] of Object.entries({ object, oldObject })) {
     if (value === undefined) continue;
-    if (isDeeper(value, maxLevels)) return `${name}: more than ${maxLevels} lists and objects stand in each other`;
+    if (isDeeper(value, maxLevels)) return `${name}: lists and objects are nested more than ${maxLevels} levels deep`;
     const validate = validatorOf(kind);
     if (validate(value)) continue;
     const [error] = validate.errors ?? [];
-    return `${name}${error?.instancePath.replaceAll("/", ".")} ${error?.message}: it has not the form of a ${kind}`;
+    return `${name}${error?.instancePath.replaceAll("/", ".")} ${error?.message}: the object is not a valid ${kind}`;
   }
   return undefined;
 }

@@ -111,7 +111,7 @@ const formless: Record<string, { given: Given; says: RegExp }> = {
   },
   "a list of nothing": {
     given: { object: run({ source: { inline: "true" }, env: [null] }) },
-    says: /^object\.spec\.env\.0 must be object: it has not the form of a Run/,
+    says: /^object\.spec\.env\.0 must be object: the object is not a valid Run/,
   },
   "owners that are none": {
     given: {
@@ -129,10 +129,10 @@ const formless: Record<string, { given: Given; says: RegExp }> = {
     },
     says: /^oldObject\.spec/,
   },
-  "a namespace that is none": { given: { namespace: deep }, says: /^the namespace of the request is no text/ },
-  "an operation that is none": { given: { operation: deep }, says: /^the operation of the request is no text/ },
-  "a kind that is none": { given: { kind: ["Run"] }, says: /^the kind of the request is no text/ },
-  "a kind in no group": { given: { group: deep }, says: /^the group of the request is no text/ },
+  "a namespace that is none": { given: { namespace: deep }, says: /^the namespace of the request is not a string/ },
+  "an operation that is none": { given: { operation: deep }, says: /^the operation of the request is not a string/ },
+  "a kind that is none": { given: { kind: ["Run"] }, says: /^the kind of the request is not a string/ },
+  "a kind in no group": { given: { group: deep }, says: /^the group of the request is not a string/ },
 };
 
 test.each(Object.entries(formless))(
@@ -155,13 +155,13 @@ test("a list that is longer than an API server lets pass is malformed, before ru
   const { status, answer } = await arrange().ask(question({ kind: "Workflow", object }));
   expect([status, answer]).toEqual([
     400,
-    expect.stringMatching(/^object\.spec\.jobs\.a\.steps .* it has not the form/),
+    expect.stringMatching(/^object\.spec\.jobs\.a\.steps .* the object is not a valid/),
   ]);
 });
 
 test("a body of another kind is told what is understood, whatever it is", async () => {
   const { ask } = arrange();
-  const says = "object list is not understood here; admission.k8s.io/v1 AdmissionReview is\n";
+  const says = "object list is not supported; expected admission.k8s.io/v1 AdmissionReview\n";
   expect(await ask({ apiVersion: deep, kind: [] })).toEqual({ status: 400, answer: says });
 });
 
@@ -302,13 +302,13 @@ test("when nobody's permission depends on it, a failing API server is an HTTP er
 });
 
 test.each([
-  ["no JSON", "{", "the body is no JSON\n"],
+  ["no JSON", "{", "the body is not valid JSON\n"],
   [
     "another version",
     { apiVersion: "admission.k8s.io/v1beta1", kind: "AdmissionReview" },
     "v1beta1 AdmissionReview is not",
   ],
-  ["something else", "null", "is not understood here"],
+  ["something else", "null", "is not supported"],
   ["no request", { apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview" }, "has no request with a uid"],
 ])("%s is refused as malformed", async (_, body, message) => {
   const { status, answer } = await arrange().ask(body);

@@ -52,9 +52,8 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
   async function judge(question: Question): Promise<HttpAnswer> {
     const verdict = question.review === undefined ? admitted : await review(question.review, deps);
     count(question.about, results[verdict.kind]);
-    if (verdict.kind === "undecided")
-      logger.error("a permission could not be decided", tell(question, verdict.message));
-    else if (verdict.kind === "forbidden") logger.info("a permission was refused", tell(question, verdict.message));
+    if (verdict.kind === "undecided") logger.error("could not check a permission", tell(question, verdict.message));
+    else if (verdict.kind === "forbidden") logger.info("permission denied", tell(question, verdict.message));
     return { status: 200, type: "application/json", body: answerTo(question, verdict) };
   }
 
@@ -79,13 +78,13 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
       {
         name: "kruntimes_webhook_reviews_total",
         type: "counter",
-        help: "Admission reviews by what came of them.",
+        help: "Number of admission reviews, by result.",
         samples: [...counts.values()],
       },
       {
         name: "kruntimes_webhook_review_seconds_total",
         type: "counter",
-        help: "Time from the whole request to its answer.",
+        help: "Time from receiving the complete request to sending the response.",
         samples: [{ value: seconds }],
       },
     ],

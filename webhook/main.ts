@@ -65,7 +65,7 @@ export async function main(args: readonly string[]): Promise<void> {
         single(
           "kruntimes_webhook_certificate_expiry_timestamp_seconds",
           "gauge",
-          "When the certificate in use expires.",
+          "Expiry time of the current serving certificate.",
           expiryOf(pair) / 1000,
         ),
       ],

@@ -32,5 +32,5 @@ test.each([
 });
 
 test("what is no review is told so", () => {
-  expect(trim({ body: "{" })).toEqual({ status: 400, body: "the body is no JSON\n" });
+  expect(trim({ body: "{" })).toEqual({ status: 400, body: "the body is not valid JSON\n" });
 });

@@ -11,20 +11,26 @@ interface Case {
 
 const cases: Record<string, Case> = {
   "Run and workspace of one job of a live WorkflowRun": { want: undefined },
-  "W1: the Run is owned, but not controlled": { run: { isController: false }, want: "the Run has no WorkflowRun" },
-  "W1: the Run's controller is another kind": { run: { ownerKind: "Workflow" }, want: "the Run has no WorkflowRun" },
+  "W1: the Run is owned, but not controlled": {
+    run: { isController: false },
+    want: "the Run is not controlled by a WorkflowRun",
+  },
+  "W1: the Run's controller is another kind": {
+    run: { ownerKind: "Workflow" },
+    want: "the Run is not controlled by a WorkflowRun",
+  },
   "W1: the Run's controller is of another group": {
     run: { ownerApiVersion: "example.com/v1" },
-    want: "the Run has no WorkflowRun",
+    want: "the Run is not controlled by a WorkflowRun",
   },
-  "W1: the Run's controller has no UID": { run: { ownerUid: "" }, want: "the Run has no WorkflowRun" },
+  "W1: the Run's controller has no UID": { run: { ownerUid: "" }, want: "the Run is not controlled by a WorkflowRun" },
   "W2: the workspace is owned, but not controlled": {
     workspace: { isController: false },
-    want: "the workspace has no WorkflowRun",
+    want: "the workspace is not controlled by a WorkflowRun",
   },
   "W2: the workspace's controller is another kind": {
     workspace: { ownerKind: "Job", ownerApiVersion: "batch/v1" },
-    want: "the workspace has no WorkflowRun",
+    want: "the workspace is not controlled by a WorkflowRun",
   },
   "W3: another WorkflowRun's workspace": { workspace: { ownerUid: "x-uid" }, want: "different WorkflowRuns" },
   "W3: one UID under two names": { workspace: { ownerName: "x" }, want: "different WorkflowRuns" },
@@ -44,13 +50,13 @@ const cases: Record<string, Case> = {
     want: "of the workspace is not the UID",
   },
   "W5: the workspace's label is another UID": { workspace: { uidLabel: "x" }, want: "of the workspace is not the UID" },
-  "W6: the workspace of another job": { workspace: { job: "deploy" }, want: "is not that of one job" },
+  "W6: the workspace of another job": { workspace: { job: "deploy" }, want: "do not have the same" },
   "W6: neither names its job": {
     run: { job: undefined },
     workspace: { job: undefined },
-    want: "is not that of one job",
+    want: "do not have the same",
   },
-  "W6: only the workspace names its job": { run: { job: undefined }, want: "is not that of one job" },
+  "W6: only the workspace names its job": { run: { job: undefined }, want: "do not have the same" },
 };
 
 test.each(Object.entries(cases))("%s", (_, given) => {
@@ -66,5 +72,7 @@ test("two controllers are none", () => {
     ...metadata,
     ownerReferences: [...(metadata.ownerReferences ?? []), ...(metadata.ownerReferences ?? [])],
   };
-  expect(missingProof(run(twice), workspace(childMeta("shared")), owner)).toContain("the Run has no WorkflowRun");
+  expect(missingProof(run(twice), workspace(childMeta("shared")), owner)).toContain(
+    "the Run is not controlled by a WorkflowRun",
+  );
 });

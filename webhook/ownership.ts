@@ -28,10 +28,11 @@ export function missingProof(
   workflowRun: KubeObject | undefined,
 ): string | undefined {
   const [ofRun, ofWorkspace] = [controllingWorkflowRun(run), controllingWorkflowRun(workspace)];
-  if (ofRun === undefined) return "the Run has no WorkflowRun as its controller";
-  if (ofWorkspace === undefined) return "the workspace has no WorkflowRun as its controller";
+  if (ofRun === undefined) return "the Run is not controlled by a WorkflowRun";
+  if (ofWorkspace === undefined) return "the workspace is not controlled by a WorkflowRun";
   const { name, uid } = ofRun;
-  if (ofWorkspace.uid !== uid || ofWorkspace.name !== name) return "Run and workspace belong to different WorkflowRuns";
+  if (ofWorkspace.uid !== uid || ofWorkspace.name !== name)
+    return "the Run and the workspace belong to different WorkflowRuns";
   if (workflowRun?.metadata.uid !== uid) return `there is no WorkflowRun ${name} with UID ${uid}`;
   if (workflowRun.metadata.deletionTimestamp !== undefined) return `WorkflowRun ${name} is being deleted`;
   for (const [what, object] of [
@@ -44,6 +45,6 @@ export function missingProof(
   }
   const [jobOfRun, jobOfWorkspace] = [run, workspace].map(({ metadata }) => metadata.labels?.[labels.job]);
   if (!jobOfRun || jobOfRun !== jobOfWorkspace)
-    return `label ${labels.job} of Run and workspace is not that of one job`;
+    return `the Run and the workspace do not have the same ${labels.job} label`;
   return undefined;
 }

@@ -20,7 +20,7 @@ function referenceErrors(run: Run, runtime: RuntimeSpec): FieldError[] {
     .map((reference) => ({
       path: reference.path,
       message: `Runtime ${run.spec.runtime} does not list ${reference.kind} ${reference.name}`,
-      advice: `Add it to spec.${listedIn[reference.kind]} of the Runtime, or use one that is there.`,
+      advice: `Add it to spec.${listedIn[reference.kind]} of the Runtime, or use one that is already listed.`,
       type: "FieldValueForbidden",
     }));
 }
@@ -34,7 +34,7 @@ function artifactErrors({ spec }: Run, runtime: RuntimeSpec): FieldError[] {
       {
         path: `spec.artifactInputs[${index}].ref`,
         message: `artifact ${ref.name} cannot be read: ${problem}`,
-        advice: "Give the Runtime the artifactStore that the artifact is in.",
+        advice: "Configure the Runtime with the artifactStore that contains the artifact.",
         type: "FieldValueInvalid",
       },
     ];

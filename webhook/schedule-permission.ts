@@ -13,11 +13,14 @@ export async function judgeSchedule(
   lookups: Lookups,
 ): Promise<Verdict> {
   if (plainTriggers(spec).schedule.length === 0) return admitted;
-  const needs = `spec.on.schedule needs the right to create workflowruns in namespace ${namespace}`;
+  const needs = `spec.on.schedule requires permission to create workflowruns in namespace ${namespace}`;
   try {
     if (requester !== undefined && (await lookups.mayStart(requester, namespace)).allowed) return admitted;
-    return { kind: "forbidden", message: `${needs}; ask for it, or leave the schedule out` };
+    return {
+      kind: "forbidden",
+      message: `${needs}; ask your administrator for that permission, or remove the schedule`,
+    };
   } catch (error) {
-    return { kind: "undecided", message: `${needs}, which cannot be checked: ${asError(error).message}` };
+    return { kind: "undecided", message: `${needs}, which could not be checked: ${asError(error).message}` };
   }
 }

@@ -43,11 +43,11 @@ test("inputs of a Retry are judged by the Workflow as the run has frozen it", as
   expect(await errors(action({ count: "3", level: "high" }), run)).toBe("admitted");
   expect(await errors(action({ count: "x", level: "mid", other: 1 }), run)).toEqual([
     'spec.retry.inputs.other: Workflow "ci" has no input "other"',
-    'spec.retry.inputs.count: "x" is no number',
-    'spec.retry.inputs.level: "mid" is none of the options',
+    'spec.retry.inputs.count: "x" is not a number',
+    'spec.retry.inputs.level: "mid" is not one of the options',
   ]);
   expect(await errors(action({ count: 1 }), inline)).toEqual([
-    'spec.retry.inputs.count: WorkflowRun "w" has jobs of its own, which have no inputs',
+    'spec.retry.inputs.count: WorkflowRun "w" defines its jobs inline, so it has no inputs',
   ]);
 });
 

@@ -49,16 +49,16 @@ const cases: Record<string, { spec: string; want: RegExp[] }> = {
   },
   "an input that is missing": {
     spec: "{workflowRef: {name: release}}",
-    want: [/^spec\.inputs\.version: Workflow "release" must get input "version"$/],
+    want: [/^spec\.inputs\.version: Workflow "release" requires input "version"$/],
   },
   "inputs that are wrong": {
     spec: "{workflowRef: {name: release}, inputs: {version: [1], count: many, dry: 2, level: middle, more: x}}",
     want: [
       /^spec\.inputs\.more: Workflow "release" has no input "more"$/,
-      /^spec\.inputs\.version: \[1\] is no single value$/,
-      /^spec\.inputs\.count: "many" is no number$/,
+      /^spec\.inputs\.version: \[1\] is not a scalar value$/,
+      /^spec\.inputs\.count: "many" is not a number$/,
       /^spec\.inputs\.dry: 2 is neither true nor false$/,
-      /^spec\.inputs\.level: "middle" is none of the options$/,
+      /^spec\.inputs\.level: "middle" is not one of the options$/,
     ],
   },
   "a Workflow that is not there": {
@@ -79,11 +79,11 @@ const cases: Record<string, { spec: string; want: RegExp[] }> = {
   },
   "an artifact of a job that is no need": {
     spec: "{jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}, b: {runs-on: b, steps: [{name: s, run: x, artifacts: [{from: jobs.a.artifacts.x, path: x}]}]}}}",
-    want: [/^spec\.jobs\.b\.steps\[0\]\.artifacts\[0\]\.from: job "a" is not a direct need of "b"$/],
+    want: [/^spec\.jobs\.b\.steps\[0\]\.artifacts\[0\]\.from: job "b" does not list job "a" in needs$/],
   },
   "jobs of its own with an Action that wants an input": {
     spec: "{jobs: {a: {runs-on: b, steps: [{name: s, uses: lint}]}}}",
-    want: [/^spec\.jobs\.a\.steps\[0\]\.with\.level: Action "lint" must get input "level"$/],
+    want: [/^spec\.jobs\.a\.steps\[0\]\.with\.level: Action "lint" requires input "level"$/],
   },
   "jobs of its own with an Action and a Workflow that are not there": {
     spec: "{jobs: {a: {runs-on: b, steps: [{name: s, uses: later, with: {any: thing}}]}, b: {uses: gone}}}",

@@ -34,7 +34,7 @@ export async function workflowRunErrors(
   const compiled = await compileLive(workflow.spec, namespace, lookups);
   if (!compiled.ok) {
     const message = `Workflow ${name} does not compile: ${formatErrors(compiled.errors, 3)}`;
-    return [invalid(path, message, "Correct the Workflow, or what it uses.")];
+    return [invalid(path, message, "Fix the Workflow, or the Workflows and Actions that it uses.")];
   }
   const values = inputValues(compiled.plan.inputs, inputs, `Workflow "${name}"`, "spec.inputs");
   return values.ok ? [] : values.errors;

@@ -35,7 +35,7 @@ const cases: Record<string, Case> = {
     requester: undefined,
     given: {},
     want: "undecided",
-    says: "does not say who asks",
+    says: "does not identify the user",
   },
   "P2: the referenced workspace must already exist": {
     given: { workspace: async () => undefined },
@@ -52,7 +52,7 @@ const cases: Record<string, Case> = {
     run: run(plain, "python"),
     given: { workspace: there },
     want: "invalid",
-    says: "belongs to Runtime bash, the Run asks for python",
+    says: "belongs to Runtime bash, but the Run specifies Runtime python",
   },
   "P3: also for the controller": {
     requester: theController,
@@ -99,20 +99,20 @@ const cases: Record<string, Case> = {
     run: run(childMeta("r", { job: "deploy" })),
     given: { workspace: jobs, workflowRun: live },
     want: "forbidden",
-    says: "is not that of one job",
+    says: "do not have the same",
   },
   "P5: the controller in a workspace of a user is denied without a review": {
     requester: theController,
     run: child(),
     given: { workspace: there, workflowRun: live },
     want: "forbidden",
-    says: "the workspace has no WorkflowRun as its controller",
+    says: "the workspace is not controlled by a WorkflowRun",
   },
   "P5: a Run of the controller that is nobody's child is denied without a review": {
     requester: theController,
     given: { workspace: jobs },
     want: "forbidden",
-    says: "the Run has no WorkflowRun as its controller",
+    says: "the Run is not controlled by a WorkflowRun",
   },
   "P5: a stale reference of the controller is denied without a review": {
     requester: theController,
@@ -125,7 +125,7 @@ const cases: Record<string, Case> = {
   "P7: whoever has not is denied, and told what it takes": {
     given: { workspace: there, mayUse: denied("no role binds ann") },
     want: "forbidden",
-    says: 'user "ann" may not use PersistentWorkspace shared in namespace n; it takes the verb "use" on persistentworkspaces/use: no role binds ann',
+    says: 'user "ann" may not use PersistentWorkspace shared in namespace n; this requires the verb "use" on persistentworkspaces/use: no role binds ann',
   },
   "P7: copied labels and owner references open no other path": {
     run: child(),

@@ -36,7 +36,7 @@ export interface UseOfWorkspace {
  */
 export async function judgeUse(use: UseOfWorkspace, lookups: Lookups, controller: string): Promise<Verdict> {
   const { requester } = use;
-  if (requester === undefined) return undecided("the request does not say who asks");
+  if (requester === undefined) return undecided("the request does not identify the user");
   try {
     return await decide({ ...use, requester }, lookups, controller);
   } catch (error) {
@@ -100,14 +100,14 @@ const absent = (namespace: string, name: string): Verdict =>
 /** A Run cannot be in the workspace of another Runtime, whoever creates it. */
 function misfit({ metadata, spec }: PersistentWorkspace, run: Run): Verdict | undefined {
   if (spec.runtime === run.spec.runtime) return undefined;
-  const message = `workspace ${metadata.name} belongs to Runtime ${spec.runtime}, the Run asks for ${run.spec.runtime}`;
+  const message = `workspace ${metadata.name} belongs to Runtime ${spec.runtime}, but the Run specifies Runtime ${run.spec.runtime}`;
   return wrong(message, "Use the Runtime of the workspace, or another workspace.");
 }
 
 function refused({ username }: Requester, namespace: string, name: string, why: string): Verdict {
   const { verb, resource, subresource } = useOfWorkspace;
   const right = `the verb "${verb}" on ${resource}/${subresource}`;
-  const message = `user "${username}" may not use PersistentWorkspace ${name} in namespace ${namespace}; it takes ${right}`;
+  const message = `user "${username}" may not use PersistentWorkspace ${name} in namespace ${namespace}; this requires ${right}`;
   return {
     kind: "forbidden",
     message: why === "" ? message : `${message}: ${why}`,
@@ -117,7 +117,7 @@ function refused({ username }: Requester, namespace: string, name: string, why: 
 
 const undecided = (why: string): Verdict => ({
   kind: "undecided",
-  message: `it could not be found out whether the workspace may be used: ${why}`,
+  message: `could not check permission to use the workspace: ${why}`,
 });
 
 const wrong = (message: string, advice: string): Verdict => ({

@@ -71,15 +71,15 @@ test("all artifacts of all steps are resolved before the first Run", () => {
 const missing: Record<string, { jobs: Record<string, JobStatus> | undefined; want: RegExp }> = {
   "the message lists what there is": {
     jobs: { build: { phase: "Succeeded", artifacts: { z: ref("z"), "dist.tgz": ref("dist.tgz") } } },
-    want: /^step "s1" takes artifact "site" of job "build", which has dist\.tgz and z$/,
+    want: /^step "s1" needs artifact "site" from job "build", which did not produce it \(available artifacts: dist\.tgz and z\)$/,
   },
   "a producer without artifacts has none": {
     jobs: { build: { phase: "Succeeded" } },
-    want: /takes artifact "dist\.tgz" of job "build", which has none$/,
+    want: /needs artifact "dist\.tgz" from job "build", which did not produce it \(available artifacts: none\)$/,
   },
   "a member of every object is no artifact": {
     jobs: { build: { phase: "Succeeded", artifacts: Object.create({ "dist.tgz": ref("dist.tgz") }) } },
-    want: /which has none$/,
+    want: /which did not produce it \(available artifacts: none\)$/,
   },
   "a producer that failed has none for others": {
     jobs: { build: { phase: "Failed", artifacts: { "dist.tgz": ref("dist.tgz"), site: ref("site") } } },
@@ -111,7 +111,7 @@ const runtime = (name: string, artifactStore?: ArtifactStoreSpec): StoreOwner =>
 
 const stores: Record<string, { from?: ArtifactStoreSpec; to?: ArtifactStoreSpec; want: RegExp | undefined }> = {
   "one claim": { from: claim("a"), to: claim("a"), want: undefined },
-  "two claims": { from: claim("a"), to: claim("b"), want: /different places: claim a and claim b/ },
+  "two claims": { from: claim("a"), to: claim("b"), want: /different artifact stores: claim a and claim b/ },
   "one bucket": { from: bucket("a"), to: bucket("a"), want: undefined },
   "one bucket with other credentials, region and parts": {
     from: bucket("a", { credentialsSecretName: "x", region: "r", forcePathStyle: true }),
@@ -151,10 +151,18 @@ const inBucket = (name: string) => stored("S3", { s3: { bucket: name, key: "runs
 const references: Record<string, { ref: ArtifactRef; to?: ArtifactStoreSpec; want: RegExp | undefined }> = {
   "the same claim": { ref: onClaim("a"), to: claim("a"), want: undefined },
   "a claim that it does not name": { ref: onClaim(), to: claim("a"), want: undefined },
-  "another claim": { ref: onClaim("a"), to: claim("b"), want: /^it is in claim a, Runtime "two" has claim b$/ },
+  "another claim": {
+    ref: onClaim("a"),
+    to: claim("b"),
+    want: /^the artifact is in claim a, while Runtime "two" uses claim b$/,
+  },
   "the same bucket": { ref: inBucket("a"), to: bucket("a"), want: undefined },
   "another bucket": { ref: inBucket("a"), to: bucket("b"), want: /bucket a, .* bucket b/ },
-  "another driver": { ref: inBucket("a"), to: claim("a"), want: /driver S3, Runtime "two" has one of Filesystem/ },
+  "another driver": {
+    ref: inBucket("a"),
+    to: claim("a"),
+    want: /driver S3, while Runtime "two" uses driver Filesystem/,
+  },
   "no store": { ref: onClaim("a"), want: /^Runtime "two" has no artifactStore$/ },
 };
 
@@ -176,7 +184,7 @@ test("stores that do not fit are found before a Run exists", () => {
   expect(checkStores(consumer, runtimes.get("bash"), plans, (name) => runtimes.get(name))).toEqual({
     reason: "ArtifactStoreMismatch",
     message:
-      'job "deploy" takes artifacts of job "build", but Runtimes "builder" and "bash" keep artifacts in different places: claim a and claim b',
+      'job "deploy" needs artifacts from job "build", but Runtimes "builder" and "bash" use different artifact stores: claim a and claim b',
   });
 });
 
@@ -194,7 +202,7 @@ test("one Runtime without a store is a mismatch with itself", () => {
 test("where nobody knows the Runtime of the producer, the coordinates of an artifact tell", () => {
   const inputs = [[{ ref: onClaim("a"), path: "x" }]];
   expect(checkStores(consumer, runtime("two", claim("b")), new Map(), () => undefined, inputs)?.message).toBe(
-    'job "deploy" takes artifact "a", but it is in claim a, Runtime "two" has claim b',
+    'job "deploy" needs artifact "a", but the artifact is in claim a, while Runtime "two" uses claim b',
   );
 });
 
@@ -212,11 +220,11 @@ test("artifacts of a matrix are those of its instances, and a name stands once",
   expect(from(of({ a: ref }), of({ a: ref }))).toMatchObject({
     ok: false,
     reason: "ArtifactAmbiguous",
-    message: expect.stringMatching(/jobs "build.0" and "build.1" have one of that name$/),
+    message: expect.stringMatching(/jobs "build.0" and "build.1" both produced an artifact with that name$/),
   });
   expect(from(of({ b: ref }), of(undefined))).toMatchObject({
     reason: "ArtifactMissing",
-    message: expect.stringMatching(/which has b$/),
+    message: expect.stringMatching(/\(available artifacts: b\)$/),
   });
 });
 
@@ -249,7 +257,7 @@ test.each([
   [
     "more than a Run takes",
     { test: leaving("Succeeded", ...Array.from({ length: 33 }, (_, n) => `a${n}`)) },
-    "33 artifacts, more than 32",
+    "33 artifacts, but the limit is 32",
   ],
 ])("a pattern that finds %s fails the job", (_, jobs, said) => {
   expect(resolveArtifacts(collector("*"), jobs, {})).toEqual({

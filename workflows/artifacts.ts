@@ -46,7 +46,7 @@ export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues
       taken.push(...found);
     }
     if (taken.length > maxInputs) {
-      const message = `step "${step.name}" takes ${taken.length} artifacts, more than ${maxInputs}: share them among several steps`;
+      const message = `step "${step.name}" uses ${taken.length} artifacts, but the limit is ${maxInputs}; spread them over several steps`;
       return fault("ArtifactAmbiguous", message);
     }
     if (taken.length > 0) inputs.set(step.name, taken);
@@ -64,9 +64,9 @@ function resolve(
   const known = evaluateTemplate(template, values);
   const wrong = known.ok ? checkArtifactName(known.value)?.message : known.message;
   if (!known.ok || wrong !== undefined)
-    return fault("ExpressionFailed", `${step} takes an artifact of job "${producer}": ${wrong}`);
+    return fault("ExpressionFailed", `${step} needs an artifact from job "${producer}": ${wrong}`);
   const status = memberOf(jobs, producer) ?? { phase: "Waiting" };
-  const where = (name: string) => `${step} takes artifact "${name}" of job "${producer}"`;
+  const where = (name: string) => `${step} needs artifact "${name}" from job "${producer}"`;
   if (!isPattern && status.phase !== "Succeeded")
     return fault("ArtifactMissing", `${where(known.value)}, which did not succeed (${status.phase})`);
   const sources = sourcesOf(producer, status, jobs);
@@ -76,11 +76,11 @@ function resolve(
     const [found, second] = sources.filter((source) => memberOf(source.artifacts, name) !== undefined);
     const ref = memberOf(found?.artifacts, name);
     if (found === undefined || ref === undefined)
-      return fault("ArtifactMissing", `${where(name)}, which has ${listOf(all)}`);
+      return fault("ArtifactMissing", `${where(name)}, which did not produce it (available artifacts: ${listOf(all)})`);
     if (second !== undefined)
       return fault(
         "ArtifactAmbiguous",
-        `${where(name)}, and jobs "${found.id}" and "${second.id}" have one of that name`,
+        `${where(name)}, but jobs "${found.id}" and "${second.id}" both produced an artifact with that name`,
       );
     inputs.push({ ref, path: isPattern ? `${path}/${name}` : path });
   }
@@ -112,7 +112,7 @@ export function storeMismatch(producer: StoreOwner, consumer: StoreOwner): strin
   const a = places[from.driver].describe(from);
   const b = places[to.driver].describe(to);
   if (a === b) return undefined;
-  return `Runtimes "${producer.name}" and "${consumer.name}" keep artifacts in different places: ${a} and ${b}`;
+  return `Runtimes "${producer.name}" and "${consumer.name}" use different artifact stores: ${a} and ${b}`;
 }
 
 /** Why a Runtime cannot read an artifact, as far as its coordinates tell; undefined when they speak for it. */
@@ -120,11 +120,13 @@ export function unreadable({ driver, location }: ArtifactRef, { name, spec }: St
   const store = spec.artifactStore;
   if (store === undefined) return `Runtime "${name}" has no artifactStore`;
   if (store.driver !== driver)
-    return `it is in a store of driver ${driver}, Runtime "${name}" has one of ${store.driver}`;
+    return `the artifact was stored with driver ${driver}, while Runtime "${name}" uses driver ${store.driver}`;
   const { container: what, containerOf } = places[driver];
   const [at, own] = [containerOf(location), containerOf(store)];
   // A reference need not name the claim.
-  return at === undefined || at === own ? undefined : `it is in ${what} ${at}, Runtime "${name}" has ${what} ${own}`;
+  return at === undefined || at === own
+    ? undefined
+    : `the artifact is in ${what} ${at}, while Runtime "${name}" uses ${what} ${own}`;
 }
 
 /**
@@ -149,13 +151,13 @@ export function checkStores(
     const producer = from && runtimeOf(runsOnOf(from));
     const mismatch = producer && storeMismatch(producer, consumer);
     if (mismatch === undefined) continue;
-    const message = `job "${job.id}" takes artifacts of job "${id}", but ${mismatch}`;
+    const message = `job "${job.id}" needs artifacts from job "${id}", but ${mismatch}`;
     return { reason: "ArtifactStoreMismatch", message };
   }
   for (const { ref } of [...inputs].flat()) {
     const why = unreadable(ref, consumer);
     if (why === undefined) continue;
-    return { reason: "ArtifactStoreMismatch", message: `job "${job.id}" takes artifact "${ref.name}", but ${why}` };
+    return { reason: "ArtifactStoreMismatch", message: `job "${job.id}" needs artifact "${ref.name}", but ${why}` };
   }
   return undefined;
 }

@@ -62,14 +62,14 @@ const cases: Record<string, { yaml: string; want: [path: string, message: RegExp
     yaml: "{jobs: {a: {uses: deep1}}}",
     want: [["spec.jobs.a.uses", /more than 4 levels deep: deep1 -> deep2 -> deep3 -> leaf/]],
   },
-  "a circle": { yaml: "{jobs: {a: {uses: ring}}}", want: [["spec.jobs.a.uses", /in a circle: ring -> gnir -> ring/]] },
+  "a circle": { yaml: "{jobs: {a: {uses: ring}}}", want: [["spec.jobs.a.uses", /in a cycle: ring -> gnir -> ring/]] },
   "a circle beside a longer way": {
     yaml: "{jobs: {a: {uses: fork}}}",
-    want: [["spec.jobs.a.uses", /in a circle: fork -> back -> fork$/]],
+    want: [["spec.jobs.a.uses", /in a cycle: fork -> back -> fork$/]],
   },
   "a circle that begins further down": {
     yaml: "{jobs: {a: {uses: before}}}",
-    want: [["spec.jobs.a.uses", /in a circle: ring -> gnir -> ring$/]],
+    want: [["spec.jobs.a.uses", /in a cycle: ring -> gnir -> ring$/]],
   },
   "a Workflow that is not there": {
     yaml: "{jobs: {a: {uses: nowhere}}}",
@@ -88,17 +88,17 @@ const cases: Record<string, { yaml: string; want: [path: string, message: RegExp
     want: [
       [
         "spec.jobs.a.uses",
-        /^Workflow "broken" is not valid: spec\.jobs\.a\.steps\[0\]\.run: 1:5: there is no "nope" here$/,
+        /^Workflow "broken" is not valid: spec\.jobs\.a\.steps\[0\]\.run: 1:5: unknown name "nope"$/,
       ],
     ],
   },
   "more than fit into one object": {
     yaml: "{jobs: {a: {uses: big}, b: {uses: big2}}}",
-    want: [["spec.jobs", /have 1200\d{3} bytes together, more than 1048576/]],
+    want: [["spec.jobs", /total 1200\d{3} bytes, but the limit is 1048576/]],
   },
   "more than anybody keeps track of": {
     yaml: `{jobs: {${Array.from({ length: maxTemplates + 1 }, (_, n) => `j${n}: {uses: many${n}}`).join()}}}`,
-    want: [["spec.jobs", /^more than 100 Workflows and Actions are used/]],
+    want: [["spec.jobs", /^the workflow uses more than 100 Workflows and Actions/]],
   },
 };
 

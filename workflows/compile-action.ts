@@ -41,16 +41,16 @@ export function* compilingAction(
 function foreignErrors(step: StepSpec, path: string): FieldError[] {
   const errors = (["uses", "suspend"] as const)
     .filter((field) => step[field] !== undefined)
-    .map((field) => forbidden(under(path, field), "an Action has only steps with run", insteadOf[field]));
+    .map((field) => forbidden(under(path, field), "an Action can only contain run steps", insteadOf[field]));
   if (step.artifacts === undefined) return errors;
-  const message = "a step of an Action takes no artifacts";
+  const message = "a step in an Action cannot download artifacts";
   return [
     ...errors,
-    forbidden(under(path, "artifacts"), message, "Name them in the step of the job that uses the Action."),
+    forbidden(under(path, "artifacts"), message, "List the artifacts on the job step that uses the Action."),
   ];
 }
 
 const insteadOf = {
-  uses: "Write the steps of the other Action here.",
-  suspend: "Put the gate into the job, before or behind the step that uses the Action.",
+  uses: "Copy the steps of the other Action into this one.",
+  suspend: "Move the gate to the job, before or after the step that uses the Action.",
 } as const;

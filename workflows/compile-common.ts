@@ -60,8 +60,8 @@ const nothing = { common: { continueOnError: false }, errors: [] } as const;
 /** The text of an `if`, or `true` and `false` as YAML has them. */
 function compileIf(value: unknown, scope: Scope, path: string): ConditionResult {
   if (typeof value === "string" || typeof value === "boolean") return compileCondition(String(value), scope, path);
-  const message = "a condition is an expression";
-  return { ok: false, errors: [invalid(path, message, "Write it as a text, e.g. if: failure().")] };
+  const message = "a condition must be an expression";
+  return { ok: false, errors: [invalid(path, message, "Use a string, for example if: failure().")] };
 }
 
 /** True, false, or one expression. */
@@ -74,7 +74,7 @@ export function compileFlag(
   if (typeof value === "boolean") return { flag: value, errors: [] };
   if (typeof value !== "string" || !value.includes("${{")) {
     const message = `${JSON.stringify(value)} is neither true nor false`;
-    return { flag: false, errors: [invalid(path, message, "Write true, false or one expression in ${{ }}.")] };
+    return { flag: false, errors: [invalid(path, message, "Use true, false or a single ${{ }} expression.")] };
   }
   const compiled = compileCondition(value, scopes.rest, path);
   return compiled.ok ? { flag: compiled.condition, errors: [] } : { flag: false, errors: compiled.errors };

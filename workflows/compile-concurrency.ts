@@ -8,7 +8,7 @@ import type { ConcurrencyPlan } from "./plan.ts";
 
 const Form = Type.Object(
   { group: Type.String({ minLength: 1, maxLength: 1024 }), "cancel-in-progress": Type.Optional(Type.Unknown()) },
-  closed("the name of a group, or group and cancel-in-progress"),
+  closed("a group name, or a map with group and cancel-in-progress"),
 );
 
 /** `concurrency` of a workflow or job. @param of its path */

@@ -34,8 +34,8 @@ export function* compileSteps(
 ): Work<{ steps: StepPlan[]; errors: FieldError[] }> {
   const path = under(around.path, "steps");
   if (specs.length === 0 || specs.length > maxSteps) {
-    const message = specs.length === 0 ? "there is no step" : `there are ${specs.length} steps`;
-    return { steps: [], errors: [invalid(path, message, `Write 1 to ${maxSteps} steps.`)] };
+    const message = specs.length === 0 ? "there are no steps" : `there are ${specs.length} steps`;
+    return { steps: [], errors: [invalid(path, message, `Specify 1 to ${maxSteps} steps.`)] };
   }
   const errors = checkIdentifiers(
     "step",

@@ -23,8 +23,8 @@ export function compileStrategy(
 ): StrategyResult {
   const at = under(path, "matrix");
   if (spec.matrix === undefined) {
-    const advice = "Write matrix, or leave strategy out.";
-    return { keys: undefined, errors: [required(at, "a strategy has a matrix", advice)] };
+    const advice = "Add a matrix, or remove strategy.";
+    return { keys: undefined, errors: [required(at, "a strategy must have a matrix", advice)] };
   }
   const { value, errors } = compileValue(spec.matrix, scope, at);
   const keys = keysOf(spec.matrix);

@@ -24,14 +24,14 @@ export function compileEnv(
     const value = given ?? "";
     errors.push(...nameErrors(name, at));
     if (typeof value !== "string" && typeof value !== "number" && typeof value !== "boolean") {
-      const advice = "Write a text, a number, true or false; quote a list or object as JSON text.";
-      errors.push(invalid(at, "the value of a variable is a single text", advice));
+      const advice = "Use a string, a number or a boolean. To pass a list or an object, encode it as a JSON string.";
+      errors.push(invalid(at, "the value of a variable must be a scalar", advice));
       continue;
     }
     const text = String(value);
     if (text.length > limits.variableLength) {
-      const message = `the text has ${text.length} characters, more than ${limits.variableLength}`;
-      errors.push(tooLong(at, message, "Keep long texts in a file."));
+      const message = `the value has ${text.length} characters, but the limit is ${limits.variableLength}`;
+      errors.push(tooLong(at, message, "Store long values in a file."));
     }
     const { template, errors: faults } = compileTemplate(text, scope(), at, "alone");
     errors.push(...faults);
@@ -43,16 +43,20 @@ export function compileEnv(
 function nameErrors(name: string, path: string): FieldError[] {
   if (!variableName.test(name)) {
     return [
-      invalid(path, `"${name}" cannot be the name of a variable`, "Use letters, digits and _, not a digit first."),
+      invalid(
+        path,
+        `"${name}" is not a valid variable name`,
+        "Use only letters, digits and _, and do not start with a digit.",
+      ),
     ];
   }
   const unquoted = truthWords.get(name);
   if (unquoted !== undefined) {
-    const advice = `YAML reads the keys ${unquoted.join(", ")} as ${name}: put quotes around them.`;
-    return [invalid(path, `"${name}" cannot be the name of a variable`, advice)];
+    const advice = `YAML reads the unquoted keys ${unquoted.join(", ")} as ${name}. Put quotes around the key.`;
+    return [invalid(path, `"${name}" is not a valid variable name`, advice)];
   }
   if (!isReservedVariable(name)) return [];
-  const advice = "Choose another name; names that begin with KRUNTIME_, HOME and TMPDIR are reserved.";
+  const advice = "Choose another name. HOME, TMPDIR and names that start with KRUNTIME_ are reserved.";
   return [forbidden(path, `${name} is set by the platform`, advice)];
 }
 

@@ -24,13 +24,13 @@ export function compileWith(
     const at = under(path, "with", name);
     const declared = inputs?.get(name);
     if (inputs !== undefined && declared === undefined) {
-      errors.push(invalid(at, `${used} has no input "${name}"`, `Its inputs: ${listOf(inputs.keys())}.`));
+      errors.push(invalid(at, `${used} has no input "${name}"`, `Available inputs: ${listOf(inputs.keys())}.`));
       continue;
     }
     if (typeof value !== "string" && typeof value !== "number" && typeof value !== "boolean") {
       const advice =
-        "Write a text, a number, true or false; a list or object as JSON text, read with fromJSON(inputs.NAME).";
-      errors.push(invalid(at, "the value is a list, an object or nothing", advice));
+        "Use a string, a number or a boolean. To pass a list or an object, encode it as a JSON string and read it with fromJSON(inputs.NAME).";
+      errors.push(invalid(at, "the value cannot be a list, an object or null", advice));
       continue;
     }
     const { template, errors: faults } = compileTemplate(String(value), scope, at);
@@ -42,9 +42,7 @@ export function compileWith(
   }
   for (const [name, input] of inputs ?? []) {
     if (!input.required || input.default !== undefined || Object.hasOwn(values ?? {}, name)) continue;
-    errors.push(
-      required(under(path, "with", name), `${used} must get input "${name}"`, `Write with: {${name}: VALUE}.`),
-    );
+    errors.push(required(under(path, "with", name), `${used} requires input "${name}"`, `Add with: {${name}: VALUE}.`));
   }
   return { with: compiled, errors };
 }

@@ -86,12 +86,12 @@ test.each(Object.entries(valid))("%s", (_, yaml) => {
 });
 
 const invalid: Record<string, { yaml: string; where?: Where; want: [path: string, message: RegExp][] }> = {
-  "no job": { yaml: "jobs: {}", want: [["spec.jobs", /there is no job/]] },
+  "no job": { yaml: "jobs: {}", want: [["spec.jobs", /there are no jobs/]] },
   "more jobs than 64": {
     yaml: `jobs: {${Array.from({ length: 65 }, (_, n) => `j${n}: {runs-on: b, steps: [{name: s, run: x}]}`).join()}}`,
     want: [["spec.jobs", /there are 65 jobs/]],
   },
-  "no step": { yaml: "jobs: {a: {runs-on: b, steps: []}}", want: [["spec.jobs.a.steps", /there is no step/]] },
+  "no step": { yaml: "jobs: {a: {runs-on: b, steps: []}}", want: [["spec.jobs.a.steps", /there are no steps/]] },
   "more steps than 128": {
     yaml: `jobs: {a: {runs-on: b, steps: [${Array.from({ length: 129 }, (_, n) => `{name: s${n}, run: x}`).join()}]}}`,
     want: [["spec.jobs.a.steps", /there are 129 steps/]],
@@ -99,7 +99,7 @@ const invalid: Record<string, { yaml: string; where?: Where; want: [path: string
   "a job without steps": { yaml: "jobs: {a: {runs-on: b}}", want: [["spec.jobs.a.steps", /job "a" has no steps/]] },
   "a job without a Runtime": {
     yaml: "jobs: {a: {steps: [{name: s, run: x}]}}",
-    want: [["spec.jobs.a.runs-on", /job "a" names no Runtime/]],
+    want: [["spec.jobs.a.runs-on", /job "a" does not specify a Runtime/]],
   },
   "a step that does nothing": {
     yaml: "jobs: {a: {runs-on: b, steps: [{name: s}]}}",
@@ -107,7 +107,7 @@ const invalid: Record<string, { yaml: string; where?: Where; want: [path: string
   },
   "ids that object names cannot tell apart": {
     yaml: "jobs: {a_b: {runs-on: b, steps: [{name: s, run: x}]}, A-b: {runs-on: b, steps: [{name: s, run: x}]}}",
-    want: [["spec.jobs.A-b", /cannot be told apart/]],
+    want: [["spec.jobs.A-b", /conflict, because both become/]],
   },
   "two steps of one name": {
     yaml: "jobs: {a: {runs-on: b, steps: [{name: s, run: x}, {name: s, run: x}]}}",
@@ -115,7 +115,7 @@ const invalid: Record<string, { yaml: string; where?: Where; want: [path: string
   },
   "an id with a dot is pointed at in brackets": {
     yaml: "jobs: {a.b: {runs-on: b, steps: [{name: s, run: x}]}}",
-    want: [["spec.jobs[a.b]", /cannot be the id of a job/]],
+    want: [["spec.jobs[a.b]", /is not a valid job ID/]],
   },
   "jobs that wait for each other": {
     yaml: "jobs: {a: {needs: [b], runs-on: r, steps: [{name: s, run: x}]}, b: {needs: [a], runs-on: r, steps: [{name: s, run: x}]}}",
@@ -127,7 +127,7 @@ jobs:
   a: {runs-on: b, steps: [{name: s, run: x}]}
   b: {runs-on: b, needs: [a], steps: [{name: s, run: x}]}
   c: {runs-on: b, needs: [b], steps: [{name: s, run: x}, {name: t, run: x, artifacts: [{from: jobs.a.artifacts.f, path: f}]}]}`,
-    want: [["spec.jobs.c.steps[1].artifacts[0].from", /job "a" is not a direct need of "c"/]],
+    want: [["spec.jobs.c.steps[1].artifacts[0].from", /job "c" does not list job "a" in needs/]],
   },
   "an output of a step that has not run": {
     yaml: `jobs: {a: {runs-on: b, steps: [{name: s, run: '\${{ steps.t.outputs.x }}'}, {name: t, run: x}]}}`,
@@ -147,7 +147,7 @@ jobs:
   "a place of an expression that the Runtime makes known": {
     yaml: `jobs: {a: {runs-on: py, steps: [{name: s, run: x}, {name: t, run: 'print("\${{ steps.s.outputs.x }}")'}]}}`,
     where: { path: "spec", languageOf: (runtime) => (runtime === "py" ? "python" : undefined) },
-    want: [["spec.jobs.a.steps[1].run", /^1:8: an expression cannot stand inside a Python string/]],
+    want: [["spec.jobs.a.steps[1].run", /^1:8: an expression cannot appear inside a Python string/]],
   },
   "a path of the caller's own": {
     yaml: "jobs: {a: {runs-on: b, steps: [{name: s}]}}",
@@ -162,9 +162,9 @@ jobs:
     want: [
       ["spec.jobs.a.needs[0]", /no job "x"/],
       ["spec.jobs.a.steps[1].name", /two steps/],
-      ["spec.jobs.a.steps[0].run", /no "y"/],
-      ["spec.jobs.b.runs-on", /no Runtime/],
-      ["spec.jobs.b.steps", /there is no step/],
+      ["spec.jobs.a.steps[0].run", /unknown name "y"/],
+      ["spec.jobs.b.runs-on", /does not specify a Runtime/],
+      ["spec.jobs.b.steps", /there are no steps/],
     ],
   },
 };
@@ -177,7 +177,7 @@ test("more expressions than a workflow may have are refused", () => {
   const steps = Array.from({ length: 40 }, (_, index) => ({ name: `s${index}`, run: `\${{ 1 }}`.repeat(256) }));
   expect(compileWorkflow({ jobs: { a: { "runs-on": "b", steps } } })).toMatchObject({
     ok: false,
-    errors: [{ path: "spec.jobs", message: "there are 10240 expressions, more than 8192" }],
+    errors: [{ path: "spec.jobs", message: "there are 10240 expressions, but the limit is 8192" }],
   });
 });
 
@@ -203,7 +203,7 @@ test("an Action knows no jobs", () => {
   expect(compileAction(spec)).toMatchObject({
     ok: false,
     errors: [
-      { path: "spec.steps[0].run", message: '1:10: "needs" is not known in a step' },
+      { path: "spec.steps[0].run", message: '1:10: "needs" is not available in a step' },
       { path: "spec.outputs.o.value", message: '1:11: there is no earlier step "b" in steps' },
     ],
   });
@@ -215,7 +215,7 @@ test("a job without steps is told so, and that its outputs name none", () => {
   ).toMatchObject({
     errors: [
       { path: "spec.jobs.a.steps" },
-      { path: "spec.jobs.a.outputs.o", advice: expect.stringContaining("Known here: none") },
+      { path: "spec.jobs.a.outputs.o", advice: expect.stringContaining("Available names: none") },
     ],
   });
 });

@@ -59,8 +59,8 @@ function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowP
   const path = under(where.path, "jobs");
   const ids = Object.keys(spec.jobs);
   if (ids.length === 0 || ids.length > maxJobs) {
-    const message = ids.length === 0 ? "there is no job" : `there are ${ids.length} jobs`;
-    return { ok: false, errors: [invalid(path, message, `Write 1 to ${maxJobs} jobs.`)] };
+    const message = ids.length === 0 ? "there are no jobs" : `there are ${ids.length} jobs`;
+    return { ok: false, errors: [invalid(path, message, `Specify 1 to ${maxJobs} jobs.`)] };
   }
   const errors: FieldError[] = [];
   const jobs = plainJobs(spec, path, errors);
@@ -100,7 +100,7 @@ function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowP
   errors.push(...outputErrors);
   const count = [...plans.values()].reduce((sum, plan) => sum + expressionsOf(plan), 0);
   if (count > limits.expressionsInWorkflow) {
-    const message = `there are ${count} expressions, more than ${limits.expressionsInWorkflow}`;
+    const message = `there are ${count} expressions, but the limit is ${limits.expressionsInWorkflow}`;
     errors.push(tooLong(path, message, "Split the workflow."));
   }
   return errors.length > 0

@@ -60,12 +60,12 @@ export function scriptVariables(script: Script, values: ContextValues, env: Env)
     }
     length += value.length;
     if (value.length > limits.variableLength) {
-      return `${what} has ${value.length} characters; a script takes at most ${limits.variableLength}, use an artifact for more`;
+      return `${what} has ${value.length} characters, but the limit is ${limits.variableLength}; use an artifact for larger values`;
     }
     if (length > limits.variablesLength) {
-      return `the values of all variables and expressions have more than ${limits.variablesLength} characters`;
+      return `the values of all variables and expressions total more than ${limits.variablesLength} characters`;
     }
-    if (value.includes("\0")) return `${what} has a NUL character, which no script can take`;
+    if (value.includes("\0")) return `${what} contains a NUL character, which cannot be passed to a script`;
     variables.push({ name, value });
     return undefined;
   };
@@ -88,7 +88,7 @@ export function scriptVariables(script: Script, values: ContextValues, env: Env)
     if (fault !== undefined) return { ok: false, message: fault };
   }
   if (variables.length > maxVariables) {
-    const message = `there are ${variables.length} variables with those of the expressions; a script takes at most ${maxVariables}`;
+    const message = `there are ${variables.length} variables, including those generated for expressions, but the limit is ${maxVariables}`;
     return { ok: false, message };
   }
   return { ok: true, variables };

@@ -36,6 +36,8 @@ export function foreignErrors<Spec extends object>(
   path: string,
 ): FieldError[] {
   return Object.entries(foreign as Record<string, string>).flatMap(([name, instead]) =>
-    spec[name as keyof Spec] === undefined ? [] : [forbidden(under(path, name), `${what} has no ${name}`, instead)],
+    spec[name as keyof Spec] === undefined
+      ? []
+      : [forbidden(under(path, name), `${what} cannot have ${name}`, instead)],
   );
 }

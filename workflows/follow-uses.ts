@@ -88,12 +88,12 @@ function tangled(name: string, templates: Templates): Used<never> | undefined {
   };
   const { names: way, circle } = longest(name);
   if (circle) {
-    const message = `Workflows use each other in a circle: ${way.slice(way.indexOf(way.at(-1) ?? "")).join(" -> ")}`;
-    return { kind: "wrong", message, advice: "Take one of these uses away." };
+    const message = `Workflows use each other in a cycle: ${way.slice(way.indexOf(way.at(-1) ?? "")).join(" -> ")}`;
+    return { kind: "wrong", message, advice: "Remove one of the uses references in the cycle." };
   }
   if (way.length < maxLevels) return undefined;
-  const message = `Workflows use each other more than ${maxLevels} levels deep: ${way.join(" -> ")}`;
-  return { kind: "wrong", message, advice: "Write the jobs of the innermost one where they are used." };
+  const message = `Workflows are nested more than ${maxLevels} levels deep: ${way.join(" -> ")}`;
+  return { kind: "wrong", message, advice: "Move the jobs of the innermost Workflow into the Workflow that uses it." };
 }
 
 /** What compiling a template came to, as the answer to `uses`. */
@@ -103,5 +103,5 @@ function usedPlan<Plan>(what: string, compiled: Compiled<Plan>): Used<Plan> {
   const more = compiled.errors.length > 1 ? ` (and ${compiled.errors.length - 1} more)` : "";
   // Its positions and excerpts are about another object.
   const message = `${what} is not valid: ${first?.path}: ${first?.message}${more}`;
-  return { kind: "wrong", message, advice: `Correct ${what} first.` };
+  return { kind: "wrong", message, advice: `Fix ${what} first.` };
 }

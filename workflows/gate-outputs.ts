@@ -18,7 +18,7 @@ export function gateOutputs(
   const names = [...declared.keys()];
   const unknown = Object.keys(supplied).find((name) => !declared.has(name));
   if (unknown !== undefined) {
-    const known = names.length === 0 ? "it has none" : `it has ${names.join(", ")}`;
+    const known = names.length === 0 ? "it has no outputs" : `its outputs are ${names.join(", ")}`;
     return {
       ok: false,
       message: `gate ${gate} does not expect the output "${unknown}": ${known}`,
@@ -32,14 +32,14 @@ export function gateOutputs(
     if (value === undefined) {
       return {
         ok: false,
-        message: `gate ${gate} needs the output "${name}", which has no default: supply it`,
+        message: `gate ${gate} requires a value for the output "${name}", which has no default`,
         ...about,
       };
     }
     if (options !== undefined && !options.includes(value)) {
       return {
         ok: false,
-        message: `gate ${gate}: "${value}" is no option of the output "${name}": ${options.join(", ")}`,
+        message: `gate ${gate}: "${value}" is not a valid value for the output "${name}"; choose one of ${options.join(", ")}`,
         ...about,
       };
     }

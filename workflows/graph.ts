@@ -49,7 +49,7 @@ export function buildGraph(jobs: Readonly<Record<string, GraphJob>>, path: strin
       invalid(
         under(path, last, "needs", index),
         `jobs wait for each other: ${[...cycle, cycle[0]].join(" -> ")}`,
-        "Take one of these needs away; a job can only wait for jobs that do not wait for it.",
+        "Remove one of these needs to break the dependency cycle.",
       ),
     );
   }
@@ -65,7 +65,7 @@ function checkNeed(
   earlier: readonly string[],
   known: ReadonlySet<string>,
 ): FieldError | undefined {
-  if (need === id) return invalid(path, `job "${id}" needs itself`, "Take it out of the list.");
+  if (need === id) return invalid(path, `job "${id}" needs itself`, "Remove the job from its own needs.");
   if (!known.has(need)) {
     const others = [...known].filter((other) => other !== id);
     return invalid(path, `there is no job "${need}"`, `Other jobs: ${listOf(others)}.`);

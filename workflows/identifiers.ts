@@ -3,7 +3,7 @@ import { namePart } from "#api/names.ts";
 import { duplicate, invalid } from "#api/validation/rule.ts";
 import type { FieldError } from "./field-error.ts";
 
-const form = "Begin with a letter, go on with letters, digits, - and _, end with a letter or digit; at most 63 in all.";
+const form = "Use at most 63 letters, digits, - and _. Start with a letter, and end with a letter or digit.";
 const identifier = new RegExp(identifierPattern);
 
 /**
@@ -21,7 +21,7 @@ export function checkIdentifiers(
   const seen = new Map<string, string>();
   for (const [id, path] of entries) {
     if (!identifier.test(id)) {
-      errors.push(invalid(path, `"${id}" cannot be the ${what === "job" ? "id of a job" : "name of a step"}`, form));
+      errors.push(invalid(path, `"${id}" is not a valid ${what === "job" ? "job ID" : "step name"}`, form));
       continue;
     }
     const key = namePart(id);
@@ -31,8 +31,8 @@ export function checkIdentifiers(
       const message =
         twin === id
           ? `there are two ${what}s named "${id}"`
-          : `"${id}" and "${twin}" cannot be told apart: in object names both are "${key}"`;
-      const advice = `Give each ${what} a name of its own; upper and lower case and - and _ make no difference.`;
+          : `"${id}" and "${twin}" conflict, because both become "${key}" in object names`;
+      const advice = `Give each ${what} a unique name. Names are case-insensitive, and - and _ count as the same character.`;
       errors.push(duplicate(path, message, advice));
     }
   }

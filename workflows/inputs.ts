@@ -36,14 +36,22 @@ export function compileInputs(
     if (unquoted !== undefined || !inputName.test(name)) {
       const advice =
         unquoted === undefined
-          ? "Use letters, digits, - and _, a letter or _ first."
-          : `YAML reads the keys ${unquoted.join(", ")} as ${name}: put quotes around them.`;
-      errors.push(invalid(at, `"${name}" cannot be the name of an input`, advice));
+          ? "Use only letters, digits, - and _, and start with a letter or _."
+          : `YAML reads the unquoted keys ${unquoted.join(", ")} as ${name}. Put quotes around the key.`;
+      errors.push(invalid(at, `"${name}" is not a valid input name`, advice));
     }
     if (type === "choice" && (options ?? []).length === 0) {
-      errors.push(required(under(at, "options"), "a choice has options", "List the values that it can have."));
+      errors.push(
+        required(under(at, "options"), "an input of type choice must have options", "List the allowed values."),
+      );
     } else if (type !== "choice" && options !== undefined) {
-      errors.push(invalid(under(at, "options"), `an input of type ${type} has no options`, "Write type: choice."));
+      errors.push(
+        invalid(
+          under(at, "options"),
+          `an input of type ${type} cannot have options`,
+          "Set type: choice, or remove options.",
+        ),
+      );
     }
     const base: InputPlan = {
       type,
@@ -71,13 +79,13 @@ export function convertInput(value: unknown, { type, options = [] }: InputPlan):
     typeof value === "string" ? `"${value.slice(0, 80)}"` : (JSON.stringify(value) ?? "nothing").slice(0, 80);
   if (typeof value !== "string" && typeof value !== "number" && typeof value !== "boolean") {
     const advice =
-      "Write a text, a number, true or false; a list or object as JSON text, read with fromJSON(inputs.NAME).";
-    return { ok: false, message: `${shown} is no single value`, advice };
+      "Use a string, a number or a boolean. To pass a list or an object, encode it as a JSON string and read it with fromJSON(inputs.NAME).";
+    return { ok: false, message: `${shown} is not a scalar value`, advice };
   }
   const text = String(value);
   if (text.length > maxLength) {
-    const message = `the value has ${text.length} characters, more than ${maxLength}`;
-    return { ok: false, message, advice: "Hand long texts over as an artifact." };
+    const message = `the value has ${text.length} characters, but the limit is ${maxLength}`;
+    return { ok: false, message, advice: "Pass long values as an artifact." };
   }
   switch (type) {
     case "string":
@@ -85,16 +93,16 @@ export function convertInput(value: unknown, { type, options = [] }: InputPlan):
     case "number": {
       const number = typeof value === "boolean" || text.trim() === "" ? Number.NaN : Number(text);
       if (Number.isFinite(number)) return { ok: true, value: number };
-      return { ok: false, message: `${shown} is no number`, advice: "Write a number, e.g. 3 or 1.5." };
+      return { ok: false, message: `${shown} is not a number`, advice: "Use a number, for example 3 or 1.5." };
     }
     case "boolean":
       for (const [truth, words] of truthWords) {
         if (text === truth || words.includes(text.toLowerCase())) return { ok: true, value: truth === "true" };
       }
-      return { ok: false, message: `${shown} is neither true nor false`, advice: "Write true or false." };
+      return { ok: false, message: `${shown} is neither true nor false`, advice: "Use true or false." };
     case "choice":
       if (options.includes(text)) return { ok: true, value: text };
-      return { ok: false, message: `${shown} is none of the options`, advice: `Choose one of ${listOf(options)}.` };
+      return { ok: false, message: `${shown} is not one of the options`, advice: `Choose one of ${listOf(options)}.` };
   }
 }
 
@@ -133,7 +141,9 @@ export function inputValues(
   const values: [string, InputValue][] = [];
   for (const name of Object.keys(given)) {
     if (inputs.has(name)) continue;
-    errors.push(invalid(under(path, name), `${used} has no input "${name}"`, `Its inputs: ${listOf(inputs.keys())}.`));
+    errors.push(
+      invalid(under(path, name), `${used} has no input "${name}"`, `Available inputs: ${listOf(inputs.keys())}.`),
+    );
   }
   for (const [name, input] of inputs) {
     if (Object.hasOwn(given, name)) {
@@ -141,7 +151,7 @@ export function inputValues(
       if (converted.ok) values.push([name, converted.value]);
       else errors.push(invalid(under(path, name), converted.message, converted.advice));
     } else if (input.required && input.default === undefined) {
-      errors.push(required(under(path, name), `${used} must get input "${name}"`, "Give it a value."));
+      errors.push(required(under(path, name), `${used} requires input "${name}"`, "Give it a value."));
     } else values.push([name, input.default ?? emptyValue(input)]);
   }
   return errors.length > 0 ? { ok: false, errors } : { ok: true, values: Object.fromEntries(values) };

@@ -68,22 +68,22 @@ test.each(Object.entries(accepted))("%s", (_, yaml) => {
 const refused: Record<string, { yaml: string; want: RegExp[] }> = {
   "an if of a job over its own steps": {
     yaml: job("if: steps.s.outcome == 'success'"),
-    want: [/^spec\.jobs\.a\.if: 1:1: "steps" is not known in the if of a job$/],
+    want: [/^spec\.jobs\.a\.if: 1:1: "steps" is not available in a job's if condition$/],
   },
   "an if of a job over its matrix": {
     yaml: job("strategy: {matrix: {x: [1]}}, if: matrix.x == 1"),
-    want: [/^spec\.jobs\.a\.if: 1:1: "matrix" is not known in the if of a job$/],
+    want: [/^spec\.jobs\.a\.if: 1:1: "matrix" is not available in a job's if condition$/],
   },
-  "an if of a job over variables": { yaml: job("if: env.X"), want: [/"env" is not known in the if of a job/] },
+  "an if of a job over variables": { yaml: job("if: env.X"), want: [/"env" is not available in a job's if condition/] },
   "an if with text around the braces": {
     yaml: step(`run: x, if: "«inputs.n» == 1"`),
-    want: [/^spec\.jobs\.a\.steps\[1\]\.if: 1:1: a condition is one expression as a whole$/],
+    want: [/^spec\.jobs\.a\.steps\[1\]\.if: 1:1: a condition must be a single expression, with no text around it$/],
   },
   "an if of two expressions": {
     yaml: step(`run: x, if: "«inputs.n» && «true»"`),
-    want: [/1:20: a condition is one expression as a whole$/],
+    want: [/1:20: a condition must be a single expression, with no text around it$/],
   },
-  "an if that is a list": { yaml: step("run: x, if: [a]"), want: [/a condition is an expression$/] },
+  "an if that is a list": { yaml: step("run: x, if: [a]"), want: [/a condition must be an expression$/] },
   "an if that is empty": { yaml: step("run: x, if: ''"), want: [/the expression is empty/] },
   "a status function with an argument": {
     yaml: step("run: x, if: success('a')"),
@@ -91,11 +91,11 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
   },
   "a status function in a script": {
     yaml: step("run: 'echo «success()»'"),
-    want: [/success\(\) cannot be asked in a step/],
+    want: [/success\(\) is not available in a step/],
   },
   "a status function in continue-on-error": {
     yaml: step("run: x, continue-on-error: '«failure()»'"),
-    want: [/failure\(\) cannot be asked in a step/],
+    want: [/failure\(\) is not available in a step/],
   },
   "an unknown variable": {
     yaml: step("run: 'echo «env.NOPE»'"),
@@ -111,44 +111,44 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
   },
   "a variable of the job in another": {
     yaml: job("env: {A: x, B: '«env.A»'}"),
-    want: [/"env" is not known in this field of a job/],
+    want: [/"env" is not available in this job field/],
   },
-  "a name that no shell can read": { yaml: job("env: {a-b: x}"), want: [/"a-b" cannot be the name of a variable/] },
+  "a name that no shell can read": { yaml: job("env: {a-b: x}"), want: [/"a-b" is not a valid variable name/] },
   "a name of the platform": { yaml: job("env: {KRUNTIME_X: x}"), want: [/KRUNTIME_X is set by the platform/] },
   "a variable that is a list": {
     yaml: job("env: {A: [x]}"),
-    want: [/^spec\.jobs\.a\.env\.A: the value of a variable is a single text$/],
+    want: [/^spec\.jobs\.a\.env\.A: the value of a variable must be a scalar$/],
   },
   "a variable whose name YAML read as a truth value": {
     yaml: job("env: {'true': 5}"),
-    want: [/"true" cannot be the name of a variable$/],
+    want: [/"true" is not a valid variable name$/],
   },
   "an unknown input": { yaml: step("run: 'echo «inputs.m»'"), want: [/there is no input "m" in inputs/] },
   "an input with an unknown default": {
     yaml: "{inputs: {n: {type: number, default: x}, c: {type: choice, options: [a], default: b}, d: {type: choice}, e: {options: [a]}, f: {default: [1]}}, jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}}}",
     want: [
-      /^spec\.inputs\.n\.default: "x" is no number$/,
-      /^spec\.inputs\.c\.default: "b" is none of the options$/,
-      /^spec\.inputs\.d\.options: a choice has options$/,
-      /^spec\.inputs\.e\.options: an input of type string has no options$/,
-      /^spec\.inputs\.f\.default: \[1\] is no single value$/,
+      /^spec\.inputs\.n\.default: "x" is not a number$/,
+      /^spec\.inputs\.c\.default: "b" is not one of the options$/,
+      /^spec\.inputs\.d\.options: an input of type choice must have options$/,
+      /^spec\.inputs\.e\.options: an input of type string cannot have options$/,
+      /^spec\.inputs\.f\.default: \[1\] is not a scalar value$/,
     ],
   },
   "an Action without what it needs": {
     yaml: step("uses: lint"),
-    want: [/\.with\.level: Action "lint" must get input "level"$/],
+    want: [/\.with\.level: Action "lint" requires input "level"$/],
   },
   "an Action with too much, and with wrong types": {
     yaml: step("uses: lint, with: {level: middle, times: many, more: 1}"),
     want: [
-      /\.with\.level: "middle" is none of the options$/,
-      /\.with\.times: "many" is no number$/,
+      /\.with\.level: "middle" is not one of the options$/,
+      /\.with\.times: "many" is not a number$/,
       /\.with\.more: Action "lint" has no input "more"$/,
     ],
   },
   "a value that is a list": {
     yaml: step("uses: lint, with: {level: [low]}"),
-    want: [/\.with\.level: the value is a list, an object or nothing$/],
+    want: [/\.with\.level: the value cannot be a list, an object or null$/],
   },
   "an output that the Action does not declare": {
     yaml: `{jobs: {a: {runs-on: b, steps: [{name: l, uses: lint, with: {level: low}}, {name: s, run: 'echo «steps.l.outputs.nope»'}]}}}`,
@@ -160,44 +160,48 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
   },
   "an action of GitHub": {
     yaml: step("uses: actions/stale@v4"),
-    want: [/\.uses: "actions\/stale@v4": this action of GitHub is not built in$/],
+    want: [/\.uses: "actions\/stale@v4": this GitHub action is not built in$/],
   },
   "a workflow of a repository": {
     yaml: "{jobs: {a: {uses: ./.github/workflows/x.yml}}}",
-    want: [/^spec\.jobs\.a\.uses: ".*": files of repositories cannot be used$/],
+    want: [/^spec\.jobs\.a\.uses: ".*": uses cannot refer to a file in a repository$/],
   },
-  "a name that is an expression": { yaml: step("uses: '«inputs.n»'"), want: [/cannot be the name of an Action$/] },
+  "a name that is an expression": { yaml: step("uses: '«inputs.n»'"), want: [/is not a valid Action name$/] },
   "a job with uses and what belongs to steps": {
     yaml: "{jobs: {a: {uses: publish, with: {tag: x}, runs-on: b, env: {A: x}, outputs: {o: x}, timeout: 1m}}}",
-    want: [/\.runs-on: a job with uses has no runs-on$/, /\.env: /, /\.outputs: /, /\.timeout: /],
+    want: [/\.runs-on: a job with uses cannot have runs-on$/, /\.env: /, /\.outputs: /, /\.timeout: /],
   },
-  "a job with steps and with": { yaml: job("with: {a: 1}"), want: [/\.with: a job with steps has no with$/] },
-  "a step that does two things": { yaml: step("run: x, uses: lint"), want: [/step "s" has run and uses at once$/] },
+  "a job with steps and with": { yaml: job("with: {a: 1}"), want: [/\.with: a job with steps cannot have with$/] },
+  "a step that does two things": { yaml: step("run: x, uses: lint"), want: [/step "s" cannot combine run and uses$/] },
   "a retry of a whole Action": {
     yaml: step("uses: lint, with: {level: low}, retry: {attempts: 2}"),
-    want: [/\.retry: a step with uses has no retry$/],
+    want: [/\.retry: a step with uses cannot have retry$/],
   },
   "a shell without a script": {
     yaml: step("uses: lint, with: {level: low}, shell: bash"),
-    want: [/\.shell: a step with uses has no shell$/],
+    want: [/\.shell: a step with uses cannot have shell$/],
   },
-  "with beside a script": { yaml: step("run: x, with: {a: 1}"), want: [/\.with: a step with run has no with$/] },
-  "an unknown shell": { yaml: step("run: x, shell: pwsh"), want: [/\.shell: there is no shell "pwsh"$/] },
+  "with beside a script": { yaml: step("run: x, with: {a: 1}"), want: [/\.with: a step with run cannot have with$/] },
+  "an unknown shell": { yaml: step("run: x, shell: pwsh"), want: [/\.shell: unknown shell "pwsh"$/] },
   "a shell beside a first line of its own": {
     yaml: `{jobs: {a: {runs-on: b, steps: [{name: s, shell: bash, run: "#!/bin/sh\\nx"}]}}}`,
-    want: [/\.shell: the script names its program itself, in its first line$/],
+    want: [/\.shell: the script already selects its interpreter with a #! line$/],
   },
   "a value at a place where the shell would run it": {
     yaml: step(`run: "print('«inputs.n»')", shell: python`),
-    want: [/\.run: 1:8: an expression cannot stand inside a Python string$/],
+    want: [/\.run: 1:8: an expression cannot appear inside a Python string$/],
   },
   "a gate with what belongs to programs": {
     yaml: step("suspend: {}, env: {A: x}, timeout: 1m, retry: {attempts: 2}, continue-on-error: true"),
-    want: [/\.env: a step with suspend has no env$/, /\.timeout: /, /\.retry: /, /\.continue-on-error: /],
+    want: [/\.env: a step with suspend cannot have env$/, /\.timeout: /, /\.retry: /, /\.continue-on-error: /],
   },
   "a default of a gate that is none of its options": {
     yaml: step("suspend: {outputs: {a: {default: x, options: [y]}, b: {default: '«inputs.n»'}, c: {options: []}}}"),
-    want: [/"x" is none of the options$/, /a default is a fixed text, not an expression$/, /there is no option$/],
+    want: [
+      /"x" is not one of the options$/,
+      /a default must be a literal string, not an expression$/,
+      /the list of options is empty$/,
+    ],
   },
   "an output that the gate does not declare": {
     yaml: `{jobs: {a: {runs-on: b, steps: [{name: g, suspend: {outputs: {who: {}}}}, {name: s, run: 'echo «steps.g.outputs.nope»'}]}}}`,
@@ -217,7 +221,7 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
   },
   "a strategy without a matrix": {
     yaml: job("strategy: {fail-fast: true}"),
-    want: [/^spec\.jobs\.a\.strategy\.matrix: a strategy has a matrix$/],
+    want: [/^spec\.jobs\.a\.strategy\.matrix: a strategy must have a matrix$/],
   },
   "a key that the matrix does not have": {
     yaml: job("strategy: {matrix: {x: [1], include: [{y: 2}]}}, env: {A: '«matrix.y»', B: '«matrix.z»'}"),
@@ -225,25 +229,25 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
   },
   "a matrix over its own job": {
     yaml: job("strategy: {matrix: {x: '«fromJSON(matrix.y)»'}}"),
-    want: [/"matrix" is not known in the strategy of a job/],
+    want: [/"matrix" is not available in a job's strategy/],
   },
   "strategy without one": {
     yaml: step("run: 'echo «strategy.job-index»'"),
-    want: [/"strategy" is not known in a step/],
+    want: [/"strategy" is not available in a step/],
   },
   "a Runtime that cannot be": {
     yaml: "{jobs: {a: {runs-on: 'Ubuntu Latest', steps: [{name: s, run: x}]}}}",
-    want: [/^spec\.jobs\.a\.runs-on: "Ubuntu Latest" cannot be the name of a Runtime$/],
+    want: [/^spec\.jobs\.a\.runs-on: "Ubuntu Latest" is not a valid Runtime name$/],
   },
   "a Runtime by what is not known before the job": {
     yaml: "{jobs: {a: {runs-on: '«steps.s.outputs.x»', steps: [{name: s, run: x}]}}}",
-    want: [/"steps" is not known in this field of a job/],
+    want: [/"steps" is not available in this job field/],
   },
   "outputs of a Workflow over steps": {
     yaml: `{outputs: {o: {value: '«steps.s.outputs.x»'}}, jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}}}`,
-    want: [/^spec\.outputs\.o\.value: 1:5: "steps" is not known in the outputs of a workflow$/],
+    want: [/^spec\.outputs\.o\.value: 1:5: "steps" is not available in a workflow's outputs$/],
   },
-  "a whole job as a text": { yaml: two("env: {A: '«needs.a»'}"), want: [/"needs\.a" has no value of its own/] },
+  "a whole job as a text": { yaml: two("env: {A: '«needs.a»'}"), want: [/"needs\.a" is an object/] },
 };
 
 test.each(Object.entries(refused))("refused: %s", (_, { yaml, want }) => {
@@ -257,19 +261,19 @@ const actions: Record<string, { yaml: string; want: RegExp[] }> = {
   },
   "an Action that looks into the job": {
     yaml: "{steps: [{name: s, run: 'echo «matrix.x»«needs.a.result»'}]}",
-    want: [/"matrix" is not known in a step/, /"needs" is not known in a step/],
+    want: [/"matrix" is not available in a step/, /"needs" is not available in a step/],
   },
   "an Action that uses another": {
     yaml: "{steps: [{name: s, uses: other}]}",
-    want: [/^spec\.steps\[0\]\.uses: an Action has only steps with run$/],
+    want: [/^spec\.steps\[0\]\.uses: an Action can only contain run steps$/],
   },
   "an Action with a gate": {
     yaml: "{steps: [{name: s, suspend: {}}]}",
-    want: [/^spec\.steps\[0\]\.suspend: an Action has only steps with run$/],
+    want: [/^spec\.steps\[0\]\.suspend: an Action can only contain run steps$/],
   },
   "an Action that takes artifacts": {
     yaml: "{steps: [{name: s, run: x, artifacts: [{from: jobs.a.artifacts.f, path: f}]}]}",
-    want: [/^spec\.steps\[0\]\.artifacts: a step of an Action takes no artifacts$/],
+    want: [/^spec\.steps\[0\]\.artifacts: a step in an Action cannot download artifacts$/],
   },
 };
 

@@ -83,23 +83,23 @@ const cases: Record<string, { matrix: unknown; want: unknown }> = {
     want: [{ a: 2 }],
   },
   "a key that every object has": { matrix: { constructor: [1] }, want: [{ constructor: 1 }] },
-  "no map": { matrix: [1], want: "a matrix is a map of lists" },
-  "a list that is none": { matrix: { a: 1 }, want: '"a" is no list' },
+  "no map": { matrix: [1], want: "a matrix must be a map of lists" },
+  "a list that is none": { matrix: { a: 1 }, want: '"a" is not a list' },
   "an empty list": { matrix: { a: [] }, want: '"a" has no values' },
-  "an exclude that is no list": { matrix: { a: [1], exclude: { a: 1 } }, want: "exclude is no list" },
+  "an exclude that is not a list": { matrix: { a: [1], exclude: { a: 1 } }, want: "exclude is not a list" },
   "an include without members": {
     matrix: { a: [1], include: [{}] },
-    want: "an item of include is a map with at least one member",
+    want: "each item in include must be a map with at least one key",
   },
   "an exclude of a key that is not there": {
     matrix: { a: [1], exclude: [{ b: 1 }] },
     want: "exclude names a key that the matrix does not have",
   },
-  "nothing left": { matrix: { a: [1], exclude: [{ a: 1 }] }, want: "no combination is left" },
-  "nothing at all": { matrix: {}, want: "no combination is left" },
+  "nothing left": { matrix: { a: [1], exclude: [{ a: 1 }] }, want: "the matrix has no combinations left" },
+  "nothing at all": { matrix: {}, want: "the matrix has no combinations left" },
   "more than 256": {
     matrix: { a: Array.from({ length: 17 }, (_, n) => n), b: Array.from({ length: 16 }, (_, n) => n) },
-    want: "there are 272 combinations, more than 256",
+    want: "there are 272 combinations, but the limit is 256",
   },
 };
 
@@ -111,7 +111,7 @@ const tens = Array.from({ length: 10 }, (_, n) => n);
 
 test("a matrix whose lists would multiply without end is refused before they do", () => {
   const matrix = Object.fromEntries(Array.from({ length: 60 }, (_, n) => [`k${n}`, tens]));
-  expect(valuesOf(matrix)).toMatch(/^there are far too many combinations, more than 256/);
+  expect(valuesOf(matrix)).toMatch(/^there are far too many combinations, but the limit is 256/);
 });
 
 test("256 instances of ten keys are made", () => {
@@ -155,6 +155,6 @@ test("a matrix that cannot be computed says why", () => {
   const value = { kind: "constant" as const, value: "x" };
   expect(instancesOf("j", { kind: "dynamic", value }, {})).toMatchObject({
     ok: false,
-    message: "a matrix is a map of lists",
+    message: "a matrix must be a map of lists",
   });
 });

@@ -53,7 +53,7 @@ const failed = (message: string, path: readonly (string | number)[] = [], advice
   advice,
 });
 
-const form = "Write a map of lists, e.g. {version: [1, 2]}, and exclude and include as lists of maps.";
+const form = "Use a map of lists, for example {version: [1, 2]}. The exclude and include keys take lists of maps.";
 
 /**
  * All combinations of the lists of a matrix, the first key varying slowest; without what `exclude` names, and with what `include`
@@ -62,16 +62,16 @@ const form = "Write a map of lists, e.g. {version: [1, 2]}, and exclude and incl
  * @param matrix any JSON value
  */
 export function expandMatrix(job: string, matrix: unknown): Instances {
-  if (!isMap(matrix)) return failed("a matrix is a map of lists");
+  if (!isMap(matrix)) return failed("a matrix must be a map of lists");
   const { include = [], exclude = [], ...axes } = matrix;
   for (const [key, values] of Object.entries(axes)) {
-    if (!Array.isArray(values)) return failed(`"${key}" is no list`, [key]);
+    if (!Array.isArray(values)) return failed(`"${key}" is not a list`, [key]);
     if (values.length === 0) return failed(`"${key}" has no values`, [key], "Give it at least one value.");
   }
   for (const [key, rows] of Object.entries({ include, exclude })) {
-    if (!Array.isArray(rows)) return failed(`${key} is no list`, [key]);
+    if (!Array.isArray(rows)) return failed(`${key} is not a list`, [key]);
     const index = rows.findIndex((row) => !isMap(row) || Object.keys(row).length === 0);
-    if (index >= 0) return failed(`an item of ${key} is a map with at least one member`, [key, index]);
+    if (index >= 0) return failed(`each item in ${key} must be a map with at least one key`, [key, index]);
   }
   const lists = Object.entries(axes) as [string, unknown[]][];
   const unknown = (exclude as Values[]).findIndex((row) =>
@@ -79,7 +79,11 @@ export function expandMatrix(job: string, matrix: unknown): Instances {
   );
   if (unknown >= 0) {
     const known = lists.length === 0 ? "none" : lists.map(([key]) => key).join(", ");
-    return failed("exclude names a key that the matrix does not have", ["exclude", unknown], `Keys: ${known}.`);
+    return failed(
+      "exclude names a key that the matrix does not have",
+      ["exclude", unknown],
+      `Available keys: ${known}.`,
+    );
   }
   const size = lists.reduce((product, [, values]) => product * values.length, lists.length === 0 ? 0 : 1);
   if (size > maxInstances || (include as Values[]).length > maxInstances)
@@ -89,7 +93,7 @@ export function expandMatrix(job: string, matrix: unknown): Instances {
     include as Values[],
     axes,
   );
-  if (rows.length === 0) return failed("no combination is left", [], "Take less away with exclude.");
+  if (rows.length === 0) return failed("the matrix has no combinations left", [], "Exclude fewer combinations.");
   if (rows.length > maxInstances) return tooMany(rows.length);
   return { ok: true, instances: rows.map((values, index) => ({ key: instanceKey(job, index), index, values })) };
 }
@@ -99,9 +103,9 @@ export const instanceKey = (job: string, index: number): string => `${job}.${ind
 
 const tooMany = (count: number): Instances =>
   failed(
-    `there are ${count > 100_000 ? "far too many" : count} combinations, more than ${maxInstances}`,
+    `there are ${count > 100_000 ? "far too many" : count} combinations, but the limit is ${maxInstances}`,
     [],
-    "Take some away, or split the job.",
+    "Remove some values, or split the job.",
   );
 
 const isMap = (value: unknown): value is Values => typeof value === "object" && value !== null && !Array.isArray(value);

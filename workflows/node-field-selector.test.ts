@@ -40,12 +40,12 @@ test.each(Object.entries(matching))("%s", (_, { text, node = gate, want }) => {
 const broken: Record<string, { text: string; message: RegExp }> = {
   "an unknown field": { text: "nmae!=x", message: /no field "nmae": use name, job, step/ },
   "a field of another engine": { text: "templateName=x", message: /no field "templateName"/ },
-  "no operator": { text: "deploy", message: /"deploy" is no term/ },
+  "no operator": { text: "deploy", message: /"deploy" is not a valid selector term/ },
   "no field": { text: "=x", message: /no field ""/ },
-  "sets are not known": { text: "phase in (A)", message: /is no term/ },
-  "a second equals sign": { text: "name=a=b", message: /in a value write/ },
-  "a backslash before another character": { text: "name=a\\b", message: /in a value write/ },
-  "a backslash at the end": { text: "name=a\\", message: /in a value write/ },
+  "sets are not known": { text: "phase in (A)", message: /is not a valid selector term/ },
+  "a second equals sign": { text: "name=a=b", message: /escape a backslash/ },
+  "a backslash before another character": { text: "name=a\\b", message: /escape a backslash/ },
+  "a backslash at the end": { text: "name=a\\", message: /escape a backslash/ },
 };
 
 test.each(Object.entries(broken))("%s is refused", (_, { text, message }) => {

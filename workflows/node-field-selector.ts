@@ -30,7 +30,7 @@ export function parseNodeFieldSelector(text: string): ParsedSelector {
     const match = /^\s*([^=!\s]*)\s*(==|!=|=)([\s\S]*)$/.exec(part);
     const [, field = "", operator, raw = ""] = match ?? [];
     if (operator === undefined) {
-      return { ok: false, message: `"${part.trim()}" is no term: write FIELD=VALUE or FIELD!=VALUE` };
+      return { ok: false, message: `"${part.trim()}" is not a valid selector term: use FIELD=VALUE or FIELD!=VALUE` };
     }
     const known = nodeFields.find((each) => each === field);
     if (known === undefined) {
@@ -40,7 +40,7 @@ export function parseNodeFieldSelector(text: string): ParsedSelector {
     if (value === undefined) {
       return {
         ok: false,
-        message: `"${part.trim()}": in a value write \\\\, \\, and \\= for a backslash, comma or equals sign`,
+        message: `"${part.trim()}": escape a backslash, comma or equals sign in a value as \\\\, \\, or \\=`,
       };
     }
     terms.push({ field: known, equal: operator !== "!=", value });

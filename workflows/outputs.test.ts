@@ -36,13 +36,13 @@ test("outputs over the limits are errors that say by how much", () => {
   expect(evaluateOutputs(plan({ a: `${text}!` }), big)).toEqual({
     ok: false,
     reason: "OutputsTooLarge",
-    message: 'output "a" has 8193 characters, more than 8192',
+    message: 'output "a" has 8193 characters, but the limit is 8192',
   });
   const names = Array.from({ length: 9 }, (_, index) => [`o${index}`, text]);
   expect(evaluateOutputs(plan(Object.fromEntries(names)), big)).toMatchObject({
     ok: false,
     reason: "OutputsTooLarge",
-    message: expect.stringMatching(/^output "o7" .* with the others more than 65536$/),
+    message: expect.stringMatching(/^output "o7" .* above the total limit of 65536$/),
   });
 });
 

@@ -21,7 +21,9 @@ export function evaluateOutputs(outputs: ReadonlyMap<string, Template>, values: 
     size += name.length + result.value.length;
     if (result.value.length > maxOutput || size > maxOutputs) {
       const limit =
-        result.value.length > maxOutput ? `more than ${maxOutput}` : `with the others more than ${maxOutputs}`;
+        result.value.length > maxOutput
+          ? `but the limit is ${maxOutput}`
+          : `which brings all outputs above the total limit of ${maxOutputs}`;
       return {
         ok: false,
         reason: "OutputsTooLarge",

@@ -87,20 +87,24 @@ const sources: Record<string, { from: string; message: RegExp; advice: RegExp }>
   },
   "the job itself": {
     from: "jobs.deploy.artifacts.x",
-    message: /takes an artifact of itself/,
+    message: /cannot download its own artifact/,
     advice: /share their files/,
   },
   "a need of a need": {
     from: "jobs.first.artifacts.x",
-    message: /job "first" is not a direct need of "deploy"/,
+    message: /job "deploy" does not list job "first" in needs/,
     advice: /Add "first" to the needs of "deploy"/,
   },
   "a job made of another Workflow": {
     from: "jobs.called.artifacts.x",
-    message: /no steps of its own/,
+    message: /calls a Workflow, so it has no artifacts/,
     advice: /outputs/,
   },
-  "a name that is a path": { from: "jobs.build.artifacts.a/b", message: /has a slash/, advice: /plain file names/ },
+  "a name that is a path": {
+    from: "jobs.build.artifacts.a/b",
+    message: /contains a slash/,
+    advice: /file name without a directory/,
+  },
   "a name that leaves": { from: "jobs.build.artifacts...", message: /segment "\.\."/, advice: /without/ },
   "a name over the limit": {
     from: `jobs.build.artifacts.${"é".repeat(128)}`,
@@ -182,16 +186,16 @@ test("paths that only begin alike are apart", () => {
 
 const names: Record<string, { names: string[]; want: RegExp[] }> = {
   "names of every form": { names: ["a", "B", "c-d", "e_f", "g1", "x".repeat(63)], want: [] },
-  "a name that begins with a digit": { names: ["1a"], want: [/^"1a" cannot be the name of a step/] },
-  "a name that ends with a dash": { names: ["a-"], want: [/^"a-" cannot be/] },
-  "a name with a dot": { names: ["a.b"], want: [/^"a\.b" cannot be/] },
-  "a name over the limit": { names: ["x".repeat(64)], want: [/cannot be/] },
+  "a name that begins with a digit": { names: ["1a"], want: [/^"1a" is not a valid step name/] },
+  "a name that ends with a dash": { names: ["a-"], want: [/^"a-" is not a valid/] },
+  "a name with a dot": { names: ["a.b"], want: [/^"a\.b" is not a valid/] },
+  "a name over the limit": { names: ["x".repeat(64)], want: [/is not a valid/] },
   "two steps of one name": { names: ["a", "b", "a"], want: [/^there are two steps named "a"/] },
   "two names that differ in case": {
     names: ["Build", "bUILD"],
-    want: [/^"bUILD" and "Build" cannot be told apart: .* "build"/],
+    want: [/^"bUILD" and "Build" conflict, .* "build"/],
   },
-  "two names that differ in - and _": { names: ["a-b", "a_b"], want: [/^"a_b" and "a-b" cannot be told apart/] },
+  "two names that differ in - and _": { names: ["a-b", "a_b"], want: [/^"a_b" and "a-b" conflict/] },
 };
 
 test.each(Object.entries(names))("%s", (_, { names: list, want }) => {

@@ -53,8 +53,8 @@ export function checkArtifacts(
     const source = checkSource(from, jobId, jobs, graph);
     if ("message" in source) errors.push(invalid(`${at}.from`, source.message, source.advice));
     else if (source.name !== undefined && pattern !== undefined) {
-      const advice = `Write from: jobs.${source.job}.artifacts, or leave pattern out.`;
-      errors.push(forbidden(`${at}.pattern`, "from names one artifact already", advice));
+      const advice = `Use from: jobs.${source.job}.artifacts, or remove pattern.`;
+      errors.push(forbidden(`${at}.pattern`, "pattern cannot be used when from names a single artifact", advice));
     } else {
       const isPattern = source.name === undefined;
       const field = `${at}.${isPattern ? "pattern" : "from"}`;
@@ -66,21 +66,24 @@ export function checkArtifacts(
     if (violation !== undefined) errors.push(invalid(`${at}.path`, violation.message, violation.advice));
     const twin = artifacts.findIndex((other) => pathsOverlap(other.path, destination));
     if (twin >= index) continue;
-    const message = `"${written}" and "${artifacts[twin]?.path}" of artifacts[${twin}] are in each other's way`;
-    errors.push(duplicate(`${at}.path`, message, "Give each artifact a place of its own."));
+    const message = `"${written}" overlaps with the path "${artifacts[twin]?.path}" of artifacts[${twin}]`;
+    errors.push(duplicate(`${at}.path`, message, "Give each artifact a separate path."));
   }
   return { references, errors };
 }
 
 function checkDestination(path: string): PathViolation | undefined {
   if (!path.includes("${{")) return checkRelativePath(path);
-  return { message: "the destination is a fixed path, not an expression", advice: "Write the path itself." };
+  return {
+    message: "the destination must be a literal path, not an expression",
+    advice: "Replace the expression with a path.",
+  };
 }
 
 /** The name of an artifact is a single file name. */
 export function checkArtifactName(name: string): PathViolation | undefined {
   if (!/[/\\]/.test(name)) return checkRelativePath(name);
-  return { message: `the artifact name "${name}" has a slash`, advice: "Artifacts have plain file names." };
+  return { message: `the artifact name "${name}" contains a slash`, advice: "Use a file name without a directory." };
 }
 
 function checkSource(
@@ -93,15 +96,15 @@ function checkSource(
   if (reference === undefined) {
     return {
       message: `"${from}" does not name an artifact`,
-      advice: "Write jobs.JOB.artifacts.NAME, for example jobs.build.artifacts.dist.tgz.",
+      advice: "Use jobs.JOB.artifacts.NAME, for example jobs.build.artifacts.dist.tgz.",
     };
   }
   const { job, name } = reference;
   const needs = graph.needs.get(jobId) ?? [];
   if (job === jobId) {
     return {
-      message: `job "${job}" takes an artifact of itself`,
-      advice: "Steps of one job share their files already; artifacts are for other jobs.",
+      message: `job "${job}" cannot download its own artifact`,
+      advice: "The steps of a job already share their files. Use artifacts to pass files to other jobs.",
     };
   }
   if (!Object.hasOwn(jobs, job)) {
@@ -109,14 +112,14 @@ function checkSource(
   }
   if (!needs.includes(job)) {
     return {
-      message: `job "${job}" is not a direct need of "${jobId}"`,
-      advice: `Add "${job}" to the needs of "${jobId}"; it needs: ${listOf(needs)}.`,
+      message: `job "${jobId}" does not list job "${job}" in needs`,
+      advice: `Add "${job}" to the needs of "${jobId}". Current needs: ${listOf(needs)}.`,
     };
   }
   if (jobs[job]?.steps === undefined) {
     return {
-      message: `job "${job}" has no steps of its own, so it has no artifacts`,
-      advice: "Take artifacts of jobs with steps; a job with uses hands values over by outputs.",
+      message: `job "${job}" calls a Workflow, so it has no artifacts`,
+      advice: "Only jobs with steps produce artifacts. Use outputs to get values from a job with uses.",
     };
   }
   const violation = name === undefined || name.includes("${{") ? undefined : checkArtifactName(name);

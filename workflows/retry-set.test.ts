@@ -162,7 +162,7 @@ test.each([
     succeeded,
     failed,
     "gone",
-    /and the Run that it is of is gone$/,
+    /but the Run that produced it has been deleted$/,
   ],
   ["the instance that has it runs again", failed, succeeded, "gone", undefined],
 ])("an artifact of a matrix that runs again in part: %s", (_, first, second, uid, want) => {

@@ -162,7 +162,7 @@ export function missingArtifact(
         const name = template.text;
         const why = missingOf(jobs, set.get(producer), producer, name, runUids);
         if (why === undefined) continue;
-        return `step "${step.name}" of job "${id}" takes artifact "${name}" of job "${producer}", ${why}`;
+        return `step "${step.name}" of job "${id}" needs artifact "${name}" from job "${producer}", ${why}`;
       }
     }
   }
@@ -183,10 +183,11 @@ function missingOf(
     return ref === undefined ? [] : [ref];
   });
   const canStillCome = rerun?.some(({ runs }) => runs) === true;
-  if (refs.length === 0) return canStillCome ? undefined : "which is kept and has none of that name";
+  if (refs.length === 0)
+    return canStillCome ? undefined : "which is not being retried and did not produce that artifact";
   const isGone = (ref: ArtifactRef) => {
     const [, uid = ""] = /runs\/([^/]+)\/artifacts\//.exec(JSON.stringify(ref.location)) ?? [];
     return !runUids.has(uid);
   };
-  return refs.some(isGone) ? "and the Run that it is of is gone" : undefined;
+  return refs.some(isGone) ? "but the Run that produced it has been deleted" : undefined;
 }

@@ -42,8 +42,8 @@ export function overrideInputs(
   path: string,
 ): Override {
   if (run.spec.workflowRef === undefined) {
-    const message = `WorkflowRun "${run.metadata.name}" has jobs of its own, which have no inputs`;
-    const advice = "Leave inputs out, or create a WorkflowRun of a Workflow.";
+    const message = `WorkflowRun "${run.metadata.name}" defines its jobs inline, so it has no inputs`;
+    const advice = "Remove inputs, or create a WorkflowRun that references a Workflow.";
     const errors = Object.keys(overrides).map((name) => invalid(under(path, name), message, advice));
     return errors.length > 0 ? { ok: false, errors } : { ok: true, given: {}, values: {}, changed: new Set() };
   }

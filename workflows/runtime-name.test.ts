@@ -6,7 +6,7 @@ const named = (v: string) => runtimeName(templateOf("@"), { steps: { a: { output
 
 test("the name of a Runtime may be computed, and has to be one", () => {
   expect(named("python-3")).toEqual({ ok: true, value: "python-3" });
-  expect(named("No Name")).toEqual({ ok: false, message: '"No Name" cannot be the name of a Runtime' });
+  expect(named("No Name")).toEqual({ ok: false, message: '"No Name" is not a valid Runtime name' });
   expect(named("a".repeat(63))).toMatchObject({ ok: true });
   // Of a long text the beginning is enough.
   expect(named("a".repeat(5000))).toEqual({ ok: false, message: expect.stringMatching(/^"a{80}" cannot/) });

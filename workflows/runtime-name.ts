@@ -39,5 +39,5 @@ export function runtimeName(runsOn: Template, values: ContextValues, isImage = f
   if (!result.ok) return result;
   const value = runtimeFor(result.value, isImage);
   if (label.test(value) && value.length <= 63) return { ok: true, value };
-  return { ok: false, message: `"${result.value.slice(0, 80)}" cannot be the name of a Runtime` };
+  return { ok: false, message: `"${result.value.slice(0, 80)}" is not a valid Runtime name` };
 }

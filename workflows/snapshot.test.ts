@@ -55,20 +55,20 @@ test("a snapshot belongs to its WorkflowRun and is found by it", () => {
 });
 
 const strangers: Record<string, { change: (revision: ControllerRevision) => void; want: RegExp }> = {
-  "without an owner": { change: (r) => delete r.metadata.ownerReferences, want: /belongs to somebody else/ },
+  "without an owner": { change: (r) => delete r.metadata.ownerReferences, want: /has a different owner/ },
   "of a namesake with another uid": {
     change: (r) => {
       r.metadata.ownerReferences = (r.metadata.ownerReferences ?? []).map((each) => ({ ...each, uid: "u2" }));
     },
-    want: /belongs to somebody else/,
+    want: /has a different owner/,
   },
   "owned but not controlled": {
     change: (r) => {
       r.metadata.ownerReferences = (r.metadata.ownerReferences ?? []).map((each) => ({ ...each, controller: false }));
     },
-    want: /belongs to somebody else/,
+    want: /has a different owner/,
   },
-  "without data": { change: (r) => delete r.data, want: /holds no snapshot/ },
+  "without data": { change: (r) => delete r.data, want: /does not contain a valid snapshot/ },
   "in a later form": { change: (r) => Object.assign(r.data ?? {}, { format: 2 }), want: /\/format must be equal/ },
   "with steps that are no list": {
     change: (r) =>

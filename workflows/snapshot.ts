@@ -80,7 +80,7 @@ export type SnapshotResult =
 export function readSnapshot(revision: New<ControllerRevision>, owner: WorkflowRun): SnapshotResult {
   const { name } = revision.metadata;
   if (!isChildOf(revision, owner)) {
-    return { ok: false, message: `ControllerRevision "${name}" belongs to somebody else` };
+    return { ok: false, message: `ControllerRevision "${name}" has a different owner` };
   }
   const { data } = revision;
   if (isSnapshot(data)) {
@@ -91,7 +91,7 @@ export function readSnapshot(revision: New<ControllerRevision>, owner: WorkflowR
   const errors = (validator().errors ?? []).map(({ instancePath, message }) => `${instancePath} ${message}`);
   return {
     ok: false,
-    message: `ControllerRevision "${name}" holds no snapshot that can be read: ${errors.slice(0, 3).join("; ")}`,
+    message: `ControllerRevision "${name}" does not contain a valid snapshot: ${errors.slice(0, 3).join("; ")}`,
   };
 }
 

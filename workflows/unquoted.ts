@@ -7,8 +7,8 @@ import { unquotedValues } from "./script/compile-script.ts";
 import { languageOf } from "./script/language.ts";
 
 const problem = {
-  message: "this value stands without quotes and is one word all the same, also when it is a list",
-  advice: 'Write "..." around it, or words(...) inside the braces for as many words as it has.',
+  message: "this value is unquoted, but the shell still receives it as a single word, even if it contains spaces",
+  advice: 'Put "..." around the expression, or use words(...) inside the braces to split the value into words.',
 };
 
 /** Values in scripts of which the author may think that the shell splits them. What never has a space is not mentioned. */

@@ -6,16 +6,20 @@ const subdomain = new RegExp(patterns.subdomain);
 
 /** What GitHub has after `uses` and how one comes by without it. */
 const foreign: readonly (readonly [form: RegExp, message: string, advice: string])[] = [
-  [/^docker:\/\//, "a step runs in a Pod of the Runtime", "Make a Runtime with that image and name it in runs-on."],
+  [
+    /^docker:\/\//,
+    "a step cannot specify an image, because it runs in a Runtime Pod",
+    "Create a Runtime with that image, and set runs-on to its name.",
+  ],
   [
     /\.ya?ml(@|$)/,
-    "files of repositories cannot be used",
-    "Create an object of kind Workflow or Action from the file, and write its name.",
+    "uses cannot refer to a file in a repository",
+    "Create a Workflow or an Action from the file, and refer to it by name.",
   ],
   [
     /[/@]/,
-    "this action of GitHub is not built in",
-    "Write what it does as a step with run or as an Action; krt workflow import does that for a file of GitHub.",
+    "this GitHub action is not built in",
+    "Replace it with a run step or an Action. For a GitHub workflow file, krt workflow import does this for you.",
   ],
 ];
 
@@ -24,9 +28,9 @@ export function checkUsedName(kind: "Action" | "Workflow", name: string, path: s
   const known = foreign.find(([form]) => form.test(name));
   if (known !== undefined) return [invalid(path, `"${name}": ${known[1]}`, known[2])];
   if (subdomain.test(name)) return [];
-  const message = `"${name}" cannot be the name of ${kind === "Action" ? "an Action" : "a Workflow"}`;
+  const message = `"${name}" is not a valid ${kind} name`;
   const advice = name.includes("${{")
-    ? "Write the name itself; it is no expression."
-    : "Names have lower-case letters, digits, - and ., with a letter or digit at both ends.";
+    ? "Use a literal name. Expressions are not supported here."
+    : "Use only lowercase letters, digits, - and ., and start and end with a letter or digit.";
   return [invalid(path, message, advice)];
 }

@@ -3,8 +3,8 @@ import { compileInputs } from "./inputs.ts";
 import { quotesAdvice } from "./yaml-words.ts";
 
 test.each([
-  ["y", ["true"], "YAML reads the key y as true: put quotes around it where it is declared."],
-  ["Off", ["x", "false"], "YAML reads the key Off as false: put quotes around it where it is declared."],
+  ["y", ["true"], "YAML reads the unquoted key y as true. Put quotes around the key where you declare it."],
+  ["Off", ["x", "false"], "YAML reads the unquoted key Off as false. Put quotes around the key where you declare it."],
   ["y", ["false"], undefined],
   ["yes", ["ye"], undefined],
   ["other", ["true", "false"], undefined],
@@ -15,6 +15,9 @@ test.each([
 test("an input whose name was read as a truth value is refused, even if no expression uses it", () => {
   const { errors } = compileInputs({ false: {}, ok: {} }, "spec.inputs");
   expect(errors).toMatchObject([
-    { path: "spec.inputs.false", advice: "YAML reads the keys n, no, off as false: put quotes around them." },
+    {
+      path: "spec.inputs.false",
+      advice: "YAML reads the unquoted keys n, no, off as false. Put quotes around the key.",
+    },
   ]);
 });

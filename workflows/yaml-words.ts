@@ -17,7 +17,7 @@ export const isTruthWord = (word: string): boolean => [...truthWords.values()].f
 export function quotesAdvice(name: string, declared: readonly string[]): string | undefined {
   for (const [key, words] of truthWords) {
     if (declared.includes(key) && words.includes(name.toLowerCase())) {
-      return `YAML reads the key ${name} as ${key}: put quotes around it where it is declared.`;
+      return `YAML reads the unquoted key ${name} as ${key}. Put quotes around the key where you declare it.`;
     }
   }
   return undefined;

@@ -48,7 +48,7 @@ export function addActionRoutes(app: FastifyInstance, callerOf: CallerOf, { cloc
 function actionIn(body: unknown): Pick<ActionRequest, "action" | "parameters"> {
   const { action, parameters } = (body ?? {}) as { action?: unknown; parameters?: ActionRequest["parameters"] };
   if (!workflowActionVerbs.some((verb) => verb === action)) {
-    const message = `action is one of ${workflowActionVerbs.join(", ")}`;
+    const message = `action must be one of ${workflowActionVerbs.join(", ")}`;
     throw new StatusError(failure(400, "BadRequest", message));
   }
   // What the parameters are is for the API server to judge: it refuses unknown fields by name.

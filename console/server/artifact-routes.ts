@@ -90,7 +90,7 @@ async function entryOf(client: Client, { resource, namespace, name, "*": path }:
         ? artifactsOfWorkflowRun(await client.of(workflowRuns).get(where))
         : [];
   const found = entries.find((entry) => (entry.job === undefined ? entry.name : `${entry.job}/${entry.name}`) === path);
-  if (found === undefined) throw notFound(`there is no artifact ${path} of ${name}`);
+  if (found === undefined) throw notFound(`${name} has no artifact ${path}`);
   return found;
 }
 

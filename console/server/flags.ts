@@ -56,7 +56,7 @@ function oidcFlags(values: Partial<Record<(typeof oidcFlagNames)[number], string
   if (!URL.canParse(issuer) || new URL(issuer).protocol !== "https:") {
     throw new UsageError(
       component,
-      `--oidc-issuer-url=${issuer} is no https URL; write that of the API server's issuer`,
+      `--oidc-issuer-url=${issuer} is not an HTTPS URL; use the same issuer URL as the API server`,
     );
   }
   return {

@@ -67,9 +67,9 @@ export class Live {
       this.#end(id);
       return;
     }
-    if (this.#topics.has(id)) throw new RangeError(`${id} is followed already`);
+    if (this.#topics.has(id)) throw new RangeError(`subscription ${id} already exists`);
     if (this.#topics.size >= maxTopics) {
-      const message = `one page follows at most ${maxTopics} things at a time; close some`;
+      const message = `a page can have at most ${maxTopics} watches and log streams open; close some of them`;
       this.#tell({ id, error: failure(429, "TooManyRequests", message) });
       return;
     }
@@ -153,7 +153,8 @@ export function statusOf(error: unknown): ApiStatus {
 
 function parseAsk(text: string): Ask {
   const ask = JSON.parse(text) as Partial<Record<string, unknown>> | null;
-  if (typeof ask !== "object" || ask === null || !Number.isSafeInteger(ask.id)) throw new RangeError("no id");
+  if (typeof ask !== "object" || ask === null || !Number.isSafeInteger(ask.id))
+    throw new RangeError("the message has no valid id");
   if (ask.end === true) return ask as unknown as Ask;
   const { watch, log } = ask as { watch?: Partial<Selection>; log?: Partial<LogTopic> };
   if (watch !== undefined) {
@@ -161,12 +162,14 @@ function parseAsk(text: string): Ask {
     requireTexts(watch, ["resource", "namespace", "name", "labelSelector", "fieldSelector"]);
     return ask as unknown as Ask;
   }
-  if (typeof log?.name !== "string" || typeof log.namespace !== "string") throw new RangeError("nothing is asked for");
+  if (typeof log?.name !== "string" || typeof log.namespace !== "string")
+    throw new RangeError("the message requests neither a watch nor a log");
   return ask as unknown as Ask;
 }
 
 function requireTexts(selection: object, known: readonly string[]): void {
   for (const [name, value] of Object.entries(selection)) {
-    if (!known.includes(name) || typeof value !== "string") throw new RangeError(`${name} is no text that is known`);
+    if (!known.includes(name) || typeof value !== "string")
+      throw new RangeError(`${name} is not a known field, or its value is not a string`);
   }
 }

@@ -27,7 +27,7 @@ export async function main(args: readonly string[]): Promise<void> {
   const { server } = apiAccess(process.env);
   const key = await readBytes(flags.sessionKeyFile);
   if (key.length !== 32) {
-    throw new UsageError("console", `${flags.sessionKeyFile} has ${key.length} bytes; the key has 32`);
+    throw new UsageError("console", `${flags.sessionKeyFile} has ${key.length} bytes, but the key must have 32`);
   }
   const caFile = flags.caFile;
   const connect = (token: string) => {
@@ -60,12 +60,17 @@ export async function main(args: readonly string[]): Promise<void> {
     routes: probeRoutes({
       notReady: () => undefined,
       metrics: () => [
-        single("kruntimes_console_pages", "gauge", "Pages that are open.", running.stats().pages),
-        single("kruntimes_console_watches", "gauge", "Watches for all of them.", running.stats().watches),
+        single("kruntimes_console_pages", "gauge", "Number of open console pages.", running.stats().pages),
+        single(
+          "kruntimes_console_watches",
+          "gauge",
+          "Number of Kubernetes watches shared by the open pages.",
+          running.stats().watches,
+        ),
         single(
           "kruntimes_console_certificate_expiry_timestamp_seconds",
           "gauge",
-          "When the certificate in use expires.",
+          "Expiry time of the current serving certificate.",
           expiryOf(pair) / 1000,
         ),
       ],

@@ -7,7 +7,7 @@ const host = "localhost:5787";
 test("a console without TLS answers to names of this machine only", () => {
   for (const name of ["localhost", "localhost:5787", "127.0.0.1:1", "[::1]:80"]) requireLocalHost({ host: name });
   for (const name of ["console.test", "localhost.test", "127.0.0.1.test:80", ""]) {
-    expect(() => requireLocalHost({ host: name })).toThrow("this console is at localhost");
+    expect(() => requireLocalHost({ host: name })).toThrow("only accepts requests for localhost");
   }
 });
 

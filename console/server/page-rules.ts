@@ -42,7 +42,7 @@ const local = /^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/i;
  * @throws StatusError 421 for another host
  */
 export function requireLocalHost({ host = "" }: RequestHeaders): void {
-  if (!local.test(host)) throw refuse(421, `this console is at localhost, not at ${host}`);
+  if (!local.test(host)) throw refuse(421, `this console only accepts requests for localhost, not for ${host}`);
 }
 
 /** @throws StatusError 403 when a page of another site has sent it, or may have */

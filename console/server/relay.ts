@@ -45,7 +45,7 @@ export class Relay implements Transport {
 
   async #as<T>(request: ApiRequest, send: (transport: Transport, request: ApiRequest) => Promise<T>): Promise<T> {
     const [holder] = this.#holders;
-    if (holder === undefined) throw new TransportError("nobody looks any more");
+    if (holder === undefined) throw new TransportError("the watch has no viewers left");
     const leaving = this.#open.get(holder) ?? new AbortController();
     this.#open.set(holder, leaving);
     const signal = request.signal === undefined ? leaving.signal : AbortSignal.any([request.signal, leaving.signal]);

@@ -37,7 +37,8 @@ export async function mayCaller(client: Client, wish: Wish): Promise<boolean> {
 /** @throws StatusError 403, in the words of the API server, when the caller may not do all of it */
 export async function requireRights(client: Client, wishes: readonly Wish[]): Promise<void> {
   const denied = await firstDenied(client, wishes);
-  if (denied !== undefined) throw new StatusError(failure(403, "Forbidden", `you may not ${describe(denied)}`));
+  if (denied !== undefined)
+    throw new StatusError(failure(403, "Forbidden", `you do not have permission to ${describe(denied)}`));
 }
 
 /** How often the permissions for a stream are checked again, in milliseconds: about as often as the API server ends a watch. */

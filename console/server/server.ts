@@ -143,7 +143,7 @@ function portOf({ server }: FastifyInstance, asked: number): number {
 function refusalOf(error: unknown): Refusal {
   if (error instanceof StatusError) return error.status;
   const { code, statusCode = 400, message } = error as Partial<FastifyError>;
-  if (code?.startsWith("FST_")) return failure(statusCode, "BadRequest", message ?? "the request is wrong");
+  if (code?.startsWith("FST_")) return failure(statusCode, "BadRequest", message ?? "the request is invalid");
   return statusOf(error);
 }
 

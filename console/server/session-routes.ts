@@ -47,7 +47,7 @@ export function addSessionRoutes(app: FastifyInstance, deps: Deps): void {
   app.post("/api/session", anonymous, async (request, reply) => {
     const { token } = (request.body ?? {}) as { token?: unknown };
     if (typeof token !== "string" || token.trim() === "") {
-      throw new StatusError(failure(400, "BadRequest", "there is no token; paste one"));
+      throw new StatusError(failure(400, "BadRequest", "the token is missing; paste a token to log in"));
     }
     const secret = token.trim();
     const user = await door.enter(secret);

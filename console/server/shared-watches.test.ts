@@ -79,7 +79,7 @@ test("all who may see the same share one watch; who may not see it hears nothing
   eve.allowed = false;
   await ann.join();
   await bob.join();
-  await expect(eve.join()).rejects.toThrow("you may not list runs.kruntimes.io in namespace default");
+  await expect(eve.join()).rejects.toThrow("you do not have permission to list runs.kruntimes.io in namespace default");
   await Promise.all([ann.hears("before"), bob.hears("before")]);
   await opened();
   await create("after");

@@ -87,7 +87,7 @@ export class SingleSignOn {
   async end(current: URL, { state, nonce, verifier }: PendingLogin): Promise<Tokens> {
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier, idTokenExpected: true };
     const tokens = await this.#grant((configuration) => authorizationCodeGrant(configuration, current, checks));
-    if (tokens.id_token === undefined) throw new Error("the issuer has sent no ID token");
+    if (tokens.id_token === undefined) throw new Error("the issuer did not return an ID token");
     return { idToken: tokens.id_token, refreshToken: tokens.refresh_token };
   }
 

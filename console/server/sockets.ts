@@ -62,7 +62,7 @@ export function serveSockets(server: Server, { path, open, protect }: SocketOpti
     size: () => sockets.clients.size,
     close() {
       clearInterval(timer);
-      for (const socket of sockets.clients) socket.close(1001, "the console ends");
+      for (const socket of sockets.clients) socket.close(1001, "the console is shutting down");
       sockets.close();
     },
   };
@@ -88,10 +88,10 @@ function converse(socket: WebSocket, begin: (page: Page) => Conversation): void 
   socket.on("message", (data, isBinary) => {
     if (socket.readyState !== socket.OPEN) return;
     try {
-      if (isBinary) throw new RangeError("messages are text");
+      if (isBinary) throw new RangeError("binary messages are not supported");
       conversation.heard(String(data));
     } catch (error) {
-      close(1007, error instanceof Error ? closeReason(error.message) : "not understood");
+      close(1007, error instanceof Error ? closeReason(error.message) : "invalid message");
     }
   });
   socket.on("close", () => conversation.close());

@@ -6,7 +6,7 @@ import type { Caller } from "./authentication.ts";
 export class UserLimits {
   readonly #slots = {
     /** With at most 256 KiB each, all bodies take at most 64 MiB. */
-    write: new ConnectionLimiter("requests that change something", 256, 32),
+    write: new ConnectionLimiter("write requests", 256, 32),
     /** Leaves connections for short requests. */
     stream: new ConnectionLimiter("pages and downloads", 1500, 200),
   };

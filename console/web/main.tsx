@@ -25,12 +25,12 @@ function App() {
   return (
     <>
       <a class="skip" href="#main">
-        Skip the navigation
+        Skip to main content
       </a>
       <Top session={who} />
       {!connected.value && (
         <p class="notice away" role="status">
-          The connection is gone; what you see may be old. Trying again…
+          The connection was lost, so this page may be out of date. Reconnecting…
         </p>
       )}
       <Router>
@@ -71,9 +71,9 @@ function Elsewhere() {
   }, [path]);
   return path === "/" ? null : (
     <main id="main">
-      <h1>There is no such page</h1>
+      <h1>Page not found</h1>
       <p>
-        <a href={home}>To the workflow runs</a>
+        <a href={home}>Go to workflow runs</a>
       </p>
     </main>
   );

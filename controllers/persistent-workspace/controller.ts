@@ -205,7 +205,9 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     const deadline = nextDeadline(seen, status, now) ?? Number.POSITIVE_INFINITY;
     const again = seen.behind && status.phase !== "Lost" ? now + lookAgainMs : Number.POSITIVE_INFINITY;
     const due = Math.min(deadline, again);
-    return due === Number.POSITIVE_INFINITY ? done : after(due - now, "use or TTL of the workspace, a late watch");
+    return due === Number.POSITIVE_INFINITY
+      ? done
+      : after(due - now, "usage update, TTL expiry or a delayed watch event");
   }
 
   const runtimeOf = ({ metadata }: Pod | ReplicaSet) => {

@@ -102,7 +102,7 @@ function lose(seen: Seen, status: PersistentWorkspaceStatus, now: number): Persi
   ): PersistentWorkspaceEvent => ({ type: "LOSE", reason, message, now });
   if (boundPod === undefined) return because("BoundPodDeleted", `Pod ${name} no longer exists`);
   if (boundPod.metadata.uid !== status.boundPodUID) {
-    return because("BoundPodReplaced", `another Pod has the name ${name} now`);
+    return because("BoundPodReplaced", `Pod ${name} was replaced by another Pod with the same name`);
   }
   if (isDeleting(boundPod)) return because("BoundPodDeleting", `Pod ${name} is being deleted`);
   if (hasEnded(boundPod)) return because("BoundPodFailed", `Pod ${name} has ended`);

@@ -83,7 +83,9 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
           const deadline = nextDeadline(seen, status) ?? Number.POSITIVE_INFINITY;
           const again = seen.behind && !isTerminal(status.phase) ? now + lookAgainMs : Number.POSITIVE_INFINITY;
           const due = Math.min(deadline, again);
-          return due === Number.POSITIVE_INFINITY ? done : after(due - now, "a lost Pod, a silent agent, a late watch");
+          return due === Number.POSITIVE_INFINITY
+            ? done
+            : after(due - now, "a lost Pod, an unresponsive agent or a delayed watch event");
         },
       },
       clock,

@@ -47,13 +47,13 @@ function lostPod({ pod }: Seen, status: RunStatus, now: number): Lost | undefine
   const name = status.assignedPod;
   if (pod === undefined) return { reason: "PodDeleted", message: `Pod ${name} was deleted` };
   if (pod.metadata.uid !== status.assignedPodUID) {
-    return { reason: "PodDeleted", message: `Pod ${name} was replaced by another one of that name` };
+    return { reason: "PodDeleted", message: `Pod ${name} was replaced by another Pod with the same name` };
   }
   if (hasEnded(pod)) return { reason: endReason(pod), message: `Pod ${name} has ended: ${describeEnd(pod)}` };
   if (isTainted(pod)) return { reason: "NodeLost", message: `Pod ${name} was removed because its node is lost` };
   const deletion = parseTime(pod.metadata.deletionTimestamp);
   if (deletion !== undefined && now >= deletion + lostAfterDeletionMs) {
-    return { reason: "NodeLost", message: `Pod ${name} is long past its grace period and has not gone` };
+    return { reason: "NodeLost", message: `Pod ${name} is still terminating long after its grace period` };
   }
   return undefined;
 }
@@ -67,7 +67,7 @@ function silent(seen: Seen, status: RunStatus, now: number): Lost | undefined {
   if (deadline === undefined || now < deadline) return undefined;
   return {
     reason: "NodeLost",
-    message: `the agent of Pod ${status.assignedPod} has not ended the attempt although its timeout is long over`,
+    message: `the attempt is long past its timeout, but the agent in Pod ${status.assignedPod} has not ended it`,
   };
 }
 

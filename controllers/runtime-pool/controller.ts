@@ -129,7 +129,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     const waits = deadlinesMs.filter((ms) => ms !== undefined);
     return waits.length === 0
       ? done
-      : after(Math.min(...waits), "end of a drain, the count of active Runs, or another try");
+      : after(Math.min(...waits), "a drain deadline, an update of the active Run count, or a retry");
   }
 
   function gather(runtime: Runtime, hash: string): Seen {
@@ -202,7 +202,7 @@ const isReader = (set: ReplicaSet) => set.metadata.labels?.[labels.templateHash]
 /** What of a pool a Run holds: its Pod, or the workspace that it waits for. */
 function holdOf(run: Run | undefined): string | undefined {
   if (run === undefined || isTerminal(run.status?.phase)) return undefined;
-  if (awaitsPod(run)) return "a Pod of its own";
+  if (awaitsPod(run)) return "a dedicated Pod";
   return run.status?.assignedPod ?? run.spec.workspace?.name;
 }
 

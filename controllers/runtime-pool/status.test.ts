@@ -40,11 +40,11 @@ const placed: PodCondition = { type: "PodScheduled", status: "True" };
 const cases: Record<string, { seen: Seen; problem?: Problem; degraded: string }> = {
   "a ready Pod is healthy": {
     seen: seen([{ conditions: [placed, ready] }]),
-    degraded: "False Healthy no Pod is in trouble",
+    degraded: "False Healthy no Pods are failing",
   },
   "a Pod whose containers are being created is on its way": {
     seen: seen([{ conditions: [placed], initContainerStatuses: [waiting("runtimed", "PodInitializing")] }]),
-    degraded: "False Healthy no Pod is in trouble",
+    degraded: "False Healthy no Pods are failing",
   },
   "an image that cannot be pulled is told in the words of the kubelet": {
     seen: seen([{ containerStatuses: [waiting("runtime", "ImagePullBackOff", "no such image x")] }]),

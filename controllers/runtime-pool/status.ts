@@ -41,7 +41,7 @@ export function statusOf(
   else set("Progressing", false, "RolloutComplete", "all Pods are up to date");
   const working = [...living, ...isolated.flatMap(({ pods }) => pods).filter(({ pod }) => isLiving(pod))];
   const trouble = problem ?? [seen.current, ...isolated].map(refusedPods).find(Boolean) ?? failingPod(working);
-  if (trouble === undefined) set("Degraded", false, "Healthy", "no Pod is in trouble");
+  if (trouble === undefined) set("Degraded", false, "Healthy", "no Pods are failing");
   else set("Degraded", true, trouble.reason, trouble.message);
 
   return {

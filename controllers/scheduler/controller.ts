@@ -133,14 +133,14 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
         tell(task);
       }
     } catch (error) {
-      logger.error("a write ended in an unexpected way", { run: task.run.key, runUid: task.run.uid, error });
+      logger.error("a status write failed unexpectedly", { run: task.run.key, runUid: task.run.uid, error });
     }
     engine.finished(task, outcome);
   }
 
   function tell({ run, intent }: Task): void {
     if (intent.kind === "takeBack")
-      logger.warn("scheduler: taken back, its Pod did not claim it", { run: run.key, runUid: run.uid });
+      logger.warn("scheduler: unassigned a Run because its Pod did not claim it", { run: run.key, runUid: run.uid });
     else logger.debug(`scheduler: ${intent.kind}`, { run: run.key, runUid: run.uid, ...intent });
   }
 
@@ -165,7 +165,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
         if (stopping.signal.aborted) return;
         throw error;
       }
-      logger.info("scheduler: caches are filled", { ...engine.sizes, pods: caches.pods.size });
+      logger.info("scheduler: caches are synced", { ...engine.sizes, pods: caches.pods.size });
       running = true;
       stopping.signal.addEventListener("abort", halt, { once: true });
       pump();
@@ -173,7 +173,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
 
     async stop() {
       halt();
-      stopping.abort(new Error("the scheduler stops"));
+      stopping.abort(new Error("the scheduler is shutting down"));
       await Promise.all(writes.values());
       await Promise.all(informers.map((informer) => informer.stopped()));
     },

@@ -92,21 +92,22 @@ const waits: Record<string, Waits> = {
   "all full or not ready": {
     world: busy(["p", "q"], makeView("r", {}, "notReady")),
     reason: "InsufficientCapacity",
-    message: "runs 1 does not fit on any Pod of Runtime bash (3 Pods: 2 full, 1 not ready)",
+    message: "the resource request (runs 1) does not fit on any Pod of Runtime bash (3 Pods: 2 full, 1 not ready)",
     topics: ["runtime", "pods", "capacity"],
   },
   "too large for the Pods that are there, but not for those to come": {
     world: busy(["p"]),
     run: { requests: { runs: 2 } },
     reason: "InsufficientCapacity",
-    message: "runs 2 does not fit on any Pod of Runtime bash (1 Pod: 1 too small)",
+    message: "the resource request (runs 2) does not fit on any Pod of Runtime bash (1 Pod: 1 too small)",
     topics: ["runtime", "pods", "capacity"],
   },
   "too large for ever": {
     world: busy(["p"]),
     run: { requests: { gpu: 1 } },
     reason: "InsufficientCapacity",
-    message: "gpu 1, runs 1 can never fit on any Pod of Runtime bash, which holds runs 2 (1 Pod: 1 too small)",
+    message:
+      "the resource request (gpu 1, runs 1) can never fit on any Pod of Runtime bash, whose capacity is runs 2 (1 Pod: 1 too small)",
     topics: ["runtime", "pods", "capacity"],
     hopeless: true,
   },
@@ -115,7 +116,7 @@ const waits: Record<string, Waits> = {
     run: { spec: requires({ team: "x" }) },
     reason: "AffinityNotSatisfied",
     message:
-      "the required run affinity does not hold on any Pod of Runtime bash (2 Pods: 2 without a Run that the required affinity names)",
+      "the required run affinity is not satisfied on any Pod of Runtime bash (2 Pods: 2 without a Run that matches the required affinity)",
     topics: ["runtime", "affinity"],
   },
   "no Pod at all, and nobody of the cohort": {
@@ -133,7 +134,7 @@ const waits: Record<string, Waits> = {
     run: { spec: requires({ team: "x" }) },
     reason: "InsufficientCapacity",
     message:
-      "runs 1 does not fit on any Pod of Runtime bash (3 Pods: 1 full, 2 without a Run that the required affinity names)",
+      "the resource request (runs 1) does not fit on any Pod of Runtime bash (3 Pods: 1 full, 2 without a Run that matches the required affinity)",
     topics: ["runtime", "pod:ns/uid-p", "affinity"],
   },
   "kept off everywhere by Runs that are there": {
@@ -141,7 +142,7 @@ const waits: Record<string, Waits> = {
     run: x,
     reason: "AffinityNotSatisfied",
     message:
-      "the required run affinity does not hold on any Pod of Runtime bash (1 Pod: 1 with a Run whose anti-affinity names this one)",
+      "the required run affinity is not satisfied on any Pod of Runtime bash (1 Pod: 1 with a Run whose anti-affinity matches this Run)",
     topics: ["runtime", "pods", "capacity", "affinity"],
   },
   "the workspace does not exist": {
@@ -162,7 +163,8 @@ const waits: Record<string, Waits> = {
     world: withWorkspace(new SmallWorld(makeView("p", { runs: 1 }), "q").put("p", makeWorkload("r")), "p"),
     run: inWorkspace,
     reason: "InsufficientCapacity",
-    message: "runs 1 does not fit on Pod p of workspace ws (2 Pods: 1 full, 1 without the workspace)",
+    message:
+      "the resource request (runs 1) does not fit on Pod p of workspace ws (2 Pods: 1 full, 1 without the workspace)",
     topics: ["runtime", "workspace:ws", "pod:ns/uid-p"],
   },
 };

@@ -77,14 +77,14 @@ export function explain(run: Workload, snapshot: Snapshot, refusals: Refusals): 
   switch (reason) {
     case "InsufficientCapacity": {
       const hopeless = lasting && exceeds(run.requests, runtime.capacity);
-      const what = `${amounts(run.requests)}${run.exclusive ? " alone on its Pod" : ""}`;
+      const what = `the resource request (${amounts(run.requests)}${run.exclusive ? ", dedicated Pod" : ""})`;
       const message = hopeless
-        ? `${what} can never fit on ${where}, which holds ${amounts(runtime.capacity)}${tally}`
+        ? `${what} can never fit on ${where}, whose capacity is ${amounts(runtime.capacity)}${tally}`
         : `${what} does not fit on ${where}${tally}`;
       return { ...waiting(reason, message, topics), hopeless, byLabels, holdable: refusals.holdable };
     }
     case "AffinityNotSatisfied":
-      return { ...waiting(reason, `the required run affinity does not hold on ${where}${tally}`, topics), byLabels };
+      return { ...waiting(reason, `the required run affinity is not satisfied on ${where}${tally}`, topics), byLabels };
     default: {
       // A Pod that comes helps no Run that waits for its cohort, but then this is not why it waits any more.
       const all = topics.includes(podsTopic) || workspace !== undefined ? topics : [...topics, podsTopic];

@@ -37,11 +37,14 @@ export async function lateListing({ run, intent }: Task, deps: ListingDeps): Pro
   } catch (error) {
     if (isNotFound(error)) return undefined; // its Pods go too, and whoever ends its Runs says why
     if (!(error instanceof StatusError || error instanceof TransportError)) throw error;
-    deps.logger.warn("cannot read the Runtime of a Run that refers to what its Pods lack", {
-      run: run.key,
-      runUid: run.uid,
-      error,
-    });
+    deps.logger.warn(
+      "could not read the Runtime of a Run that references a Secret or ConfigMap that is missing from its Pods",
+      {
+        run: run.key,
+        runUid: run.uid,
+        error,
+      },
+    );
     if (isTrouble(error)) deps.onTrouble(error);
     return { kind: "failed" };
   }

@@ -34,7 +34,7 @@ const cases: Record<string, { run: Run; intent: Intent; want: RunEvent | undefin
     want: {
       type: "INVALID",
       reason: "InvalidResources",
-      message: "spec.resources.requests.runs is -1; write whole numbers of 0 or more",
+      message: "spec.resources.requests.runs is -1; use non-negative integers",
       now,
     },
   },

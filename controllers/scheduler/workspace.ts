@@ -50,12 +50,15 @@ export function resolveWorkspace(
   if (runtime !== run.runtime) {
     return no(
       "WorkspaceRuntimeMismatch",
-      `workspace ${name} belongs to Runtime ${runtime}, but the Run names Runtime ${run.runtime}`,
+      `workspace ${name} belongs to Runtime ${runtime}, but the Run specifies Runtime ${run.runtime}`,
     );
   }
   const phase = status?.phase ?? "Pending";
   if (phase === "Lost") {
-    return no("WorkspaceLost", `Pod ${status?.boundPod} that held workspace ${name} is gone, and its files with it`);
+    return no(
+      "WorkspaceLost",
+      `the files in workspace ${name} were lost because Pod ${status?.boundPod} no longer exists`,
+    );
   }
   if (phase === "Released" || metadata.deletionTimestamp !== undefined) {
     return no("WorkspaceReleased", `workspace ${name} is being deleted`);
@@ -70,12 +73,12 @@ export function resolveWorkspace(
   if (bound === undefined || availability === undefined || availability === "foreign") {
     return no(
       "WorkspacePodMismatch",
-      `workspace ${name} is bound to Pod ${boundPod} with UID ${boundPodUID}, which is no Pod of Runtime ${run.runtime} any more`,
+      `workspace ${name} is bound to Pod ${boundPod} with UID ${boundPodUID}, which is no longer a Pod of Runtime ${run.runtime}`,
       key,
     );
   }
   if (availability !== "available" && availability !== "draining") {
-    const why = availability === "notReady" ? "not ready" : availability === "ended" ? "ended" : "being deleted";
+    const why = availability === "notReady" ? "not ready" : availability === "ended" ? "terminated" : "being deleted";
     return no("WorkspacePodNotReady", `Pod ${boundPod} of workspace ${name} is ${why}`, key);
   }
   return { kind: "bound", name, slot: bound };

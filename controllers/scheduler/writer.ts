@@ -121,7 +121,11 @@ async function findOut(before: Run, task: Task, deps: WriterDeps): Promise<Write
       return isOurs(before, live, task) ? { kind: "unseen", version } : { kind: "superseded", version };
     } catch (error) {
       if (isNotFound(error)) return { kind: "superseded", version };
-      logger.warn("cannot read a Run whose write got no answer", { run: key, runUid: task.run.uid, error });
+      logger.warn("could not read a Run after its status write got no response", {
+        run: key,
+        runUid: task.run.uid,
+        error,
+      });
       await sleep(clock, readAgainMs, signal);
     }
   }

@@ -18,7 +18,7 @@ export function traceWorkflows(informers: Informers, url: string, logger: Logger
     spanProcessors: [new BatchSpanProcessor({ exporter: new OTLPTraceExporter({ url }), maxQueueSize })],
   });
   const tracer = provider.getTracer("kruntimes.io/controller");
-  const isLost = (error: unknown) => logger.warn("a trace cannot be sent", { error });
+  const isLost = (error: unknown) => logger.warn("could not export a trace", { error });
 
   function send({ name, start, end, error, attributes, children }: SpanTree, parent: Context): void {
     const span = tracer.startSpan(name, { startTime: new Date(start), attributes }, parent);

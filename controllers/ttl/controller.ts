@@ -99,7 +99,7 @@ function createTtl<T extends Finishable>(
       return done;
     } catch (error) {
       if (isNotFound(error)) return done;
-      if (isConflict(error)) return after(0, "changed while it was deleted");
+      if (isConflict(error)) return after(0, "the object changed during deletion");
       throw error;
     }
   }

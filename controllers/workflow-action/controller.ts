@@ -24,7 +24,7 @@ export function whyNotFound({ spec }: WorkflowAction, target: WorkflowRun | unde
   const { name, uid } = spec.workflowRef;
   if (target === undefined) return `there is no WorkflowRun ${name} in this namespace`;
   if (uid !== undefined && uid !== "" && uid !== target.metadata.uid) {
-    return `the WorkflowRun ${name} of now has the uid ${target.metadata.uid}, not ${uid}; leave workflowRef.uid out to mean whichever has the name`;
+    return `WorkflowRun ${name} has UID ${target.metadata.uid}, not ${uid}; omit workflowRef.uid to select the WorkflowRun by name only`;
   }
   return target.metadata.deletionTimestamp === undefined ? undefined : `the WorkflowRun ${name} is being deleted`;
 }
@@ -86,7 +86,7 @@ export function createWorkflowActionController(
     // A run that is being deleted still says what was made of the action.
     const record = target?.status?.appliedActions?.find((each) => each.uid === uid) ?? lastWords.get(uid);
     const message = whyNotFound(action, target);
-    if (message === undefined) return after(lookAgainMs, "the cache does not know the target yet");
+    if (message === undefined) return after(lookAgainMs, "the target is not in the cache yet");
     const live = await answering.find(action.metadata, namespace);
     if (live === undefined || hasEnded(live) || hasTarget()) return done;
     const at = timestamp(clock.now());
@@ -115,7 +115,7 @@ export function createWorkflowActionController(
       return done;
     } catch (error) {
       if (isNotFound(error)) return done;
-      if (isConflict(error)) return after(0, "changed while it was deleted");
+      if (isConflict(error)) return after(0, "the object changed during deletion");
       throw error;
     }
   }

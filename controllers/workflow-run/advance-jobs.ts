@@ -207,5 +207,5 @@ function* advanceInstances(pass: Pass, job: JobPlan, strategy: StrategyPlan, tot
 
 const endedBy = (id: string): Ending => ({
   reason: "InstanceFailed",
-  message: `job ${id} failed, and fail-fast ends the others`,
+  message: `job ${id} failed, so fail-fast cancelled the other instances`,
 });

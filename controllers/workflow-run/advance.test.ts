@@ -474,15 +474,15 @@ const waits: Record<string, { readonly status: Partial<RunStatus>; readonly says
   },
   "room on the Pod with its files": {
     status: { reason: "InsufficientCapacity", message: "runs 1 does not fit on Pod p of workspace w" },
-    says: "the Pod with the files of the job is full",
+    says: "the job's Pod is full",
   },
   "a Pod for its files": {
     status: { reason: "WorkspaceNotBound", message: "workspace w is not bound to a Pod yet" },
-    says: "the files of the job have no Pod yet",
+    says: "the job's workspace is not bound to a Pod yet",
   },
   "the Pod with its files to be ready": {
     status: { reason: "WorkspacePodNotReady", message: "Pod p of workspace w is not ready" },
-    says: "the Pod with the files of the job is not ready",
+    says: "the job's Pod is not ready",
   },
 };
 
@@ -508,7 +508,7 @@ test("a step whose Run found its workspace gone says so, and names neither Pod n
   expect(world.run.status?.jobs?.a?.steps?.[0]).toMatchObject({
     phase: "Failed",
     reason: "WorkspaceLost",
-    message: "the files of the job are not there",
+    message: "the job's workspace is unavailable",
   });
 });
 
@@ -530,7 +530,7 @@ test.each(Object.entries(losses))("a job whose Pod %s says that, and names neith
   const workspace = world.child("a/one").spec.workspace?.name ?? "";
   world.becomes("a/one", { attempt: 1, ...status, message: String(status.message).replace("W", workspace) });
   const told = JSON.stringify(world.run.status);
-  expect(world.run.status?.jobs?.a?.steps?.[0]?.message).toMatch(/^the Pod with the files of the job (was|is|has)/);
+  expect(world.run.status?.jobs?.a?.steps?.[0]?.message).toMatch(/^the job's Pod (was|is|has)/);
   expect(told).not.toMatch(/Pod p\b/);
   expect(told).not.toContain(workspace);
 });
@@ -546,7 +546,7 @@ test("no Run of a job begins when one of its later steps takes an artifact that 
   world.succeeds("build/a", { artifactRefs: [artifact("y")] });
   expect(world.run.status?.jobs?.deploy).toMatchObject({ phase: "Failed", reason: "ArtifactMissing" });
   expect(world.run.status?.jobs?.deploy?.message).toContain(
-    'step "then" takes artifact "x" of job "build", which has y',
+    'step "then" needs artifact "x" from job "build", which did not produce it (available artifacts: y)',
   );
   expect([...world.runs.keys()].filter((name) => name.includes("-deploy-"))).toEqual([]);
 });
@@ -609,7 +609,7 @@ test("artifacts beyond what a job may have fail the step that left them, and say
   world.succeeds("a/four", { artifactRefs: [artifact("one-more")] });
   const failed = world.run.status?.jobs?.a?.steps?.[3];
   expect(failed).toMatchObject({ phase: "Failed", reason: "ArtifactInvalid" });
-  expect(failed?.message).toContain("65 artifacts");
+  expect(failed?.message).toContain("65 distinct artifacts");
   expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "StepFailed" });
 });
 
@@ -733,7 +733,7 @@ test("a workspace lost while the job waits at a gate fails the job, and nobody i
   expect(world.phases()).toBe("Running, a Suspended(Succeeded Suspended Waiting)");
   world.workspaceBecomes("a", lost);
   expect(world.phases()).toBe("Failed, a Failed(Succeeded Cancelled Skipped)");
-  const why = { reason: "WorkspaceLost", message: "the Pod with the files of the job is gone" };
+  const why = { reason: "WorkspaceLost", message: "the job's Pod was lost, along with its files" };
   expect(world.run.status?.jobs?.a).toMatchObject(why);
   expect(world.run.status?.reason).toBe("WorkspaceLost");
 });

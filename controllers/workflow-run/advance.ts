@@ -163,7 +163,7 @@ function endingOf({ phase, reason, message }: WorkflowRunStatus, mayWork: boolea
   return {
     reason: cancelReasons.find((each) => each === reason) ?? "TimedOut",
     // The whole text stands in the status of the run; each of its jobs repeats the beginning.
-    message: clip(message ?? "the run has to end", 2 * shortMessage),
+    message: clip(message ?? "the run is stopping", 2 * shortMessage),
     ...(reason === "Stopped" && mayWork && { cleansUp: true }),
   };
 }

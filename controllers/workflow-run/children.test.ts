@@ -114,7 +114,7 @@ test.each([
     await start();
     await plane.elapse(600_000);
     expect(await job()).toMatchObject({ phase: "Running", steps: [{ phase: "Running" }] });
-    expect(said.some((message) => message.includes("waits to be created: forbidden: exceeded quota"))).toBe(true);
+    expect(said.some((message) => message.includes("cannot be created yet: forbidden: exceeded quota"))).toBe(true);
     expect(said.length).toBeLessThan(50);
     why = "";
     await plane.until(async () => (await child()) !== undefined, 120_000);

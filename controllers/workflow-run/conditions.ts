@@ -56,5 +56,5 @@ export function holds(flag: Flag, values: () => Values): boolean {
 
 /** What is said of a job or step whose `if` does not hold. */
 export function notMet(condition: Condition | undefined): string {
-  return `its if does not hold: ${condition?.expression.source.trim() ?? "success()"}`;
+  return `its if condition is false: ${condition?.expression.source.trim() ?? "success()"}`;
 }

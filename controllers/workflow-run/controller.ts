@@ -149,7 +149,7 @@ export function createWorkflowRunController(
           if (effect.type === "followUp") return effects.follow(seen, effect.status);
           if (effect.type === "answer") {
             for (const { action, name } of effect.applied) {
-              const message = `${action} was applied, as WorkflowAction ${name} asks`;
+              const message = `${action} was applied, as requested by WorkflowAction ${name}`;
               tell(deps.recorder, workflowRuns, seen.run, { type: "Normal", reason: "WorkflowActionApplied", message });
             }
             return desk.tell(effects.stored(seen), effect.answers, seen.inbox);
@@ -239,16 +239,17 @@ export function createWorkflowRunController(
   }
 
   function nextWake(status: WorkflowRunStatus, seen: Seen, now: number): Outcome {
-    if (status.phase === "Pending" && seen.source.kind === "unfrozen") return after(0, "start from the frozen copy");
+    if (status.phase === "Pending" && seen.source.kind === "unfrozen")
+      return after(0, "start from the template snapshot");
     // Actions were looked at all the same: a run whose templates cannot be read can be stopped.
     if (seen.source.kind === "unavailable") return retry(seen.source.error);
     if (hasEnded(seen.run.status?.phase) && !hasEnded(status.phase)) return after(0, "the next attempt begins");
-    if (desk.hasTold(effects.stored(seen))) return after(0, "records of actions that are answered");
+    if (desk.hasTold(effects.stored(seen))) return after(0, "remove the records of completed actions");
     const times = deadlines(seen, status, now);
     if (!hasEnded(status.phase) && isBehind(seen)) times.push(now + lookAgainMs);
     return times.length === 0
       ? done
-      : after(Math.min(...times) - now, "a timeout, a next attempt, or a child to write down");
+      : after(Math.min(...times) - now, "a timeout, a retry, or a child status to record");
   }
 
   /** Whether a child was read live that the caches do not know. */
@@ -268,7 +269,7 @@ export function createWorkflowRunController(
 function warnOfField({ recorder, tally }: ControllerDeps, run: WorkflowRun, field: "suspend" | "shutdown"): void {
   tally?.count("deprecated_fields_total", { field: `spec.${field}` });
   const verbs = field === "suspend" ? "Suspend or Resume" : "Stop or Terminate";
-  const message = `spec.${field} of a WorkflowRun that has begun is deprecated: create a WorkflowAction with ${verbs}`;
+  const message = `setting spec.${field} on a WorkflowRun that has started is deprecated; create a WorkflowAction with ${verbs} instead`;
   tell(recorder, workflowRuns, run, { type: "Warning", reason: "DeprecatedField", message });
 }
 

@@ -84,7 +84,7 @@ export function createEffects(
         // No Run of ours may name somebody else's workspace: the effects after this one wait for the next pass.
         const taken = await orNothing(workspaceClient.get({ namespace, name: workspace.metadata.name }));
         if (taken !== undefined && !isChildOf(taken, seen.run)) {
-          throw new Error(`a PersistentWorkspace named ${workspace.metadata.name} belongs to somebody else`);
+          throw new Error(`a PersistentWorkspace named ${workspace.metadata.name} has a different owner`);
         }
         return;
       }
@@ -157,7 +157,7 @@ export function createEffects(
       if (!(error instanceof StatusError)) throw error;
       if (isOverQuota(error)) {
         // There is room again when something goes, which no watch tells: the pass is repeated, and whoever waits is told why.
-        const told = `${object.metadata.name} waits to be created: ${error.message}`;
+        const told = `${object.metadata.name} cannot be created yet: ${error.message}`;
         tell(recorder, workflowRuns, seen.run, { type: "Warning", reason: "ChildRefused", message: told });
       }
       if (!isRefusal(error)) throw error;
@@ -180,7 +180,7 @@ export function createEffects(
 
   async function cancel(run: Run, seen: Seen): Promise<void> {
     if (run.spec.termination !== undefined) return;
-    const why = stored(seen).status?.message ?? `WorkflowRun ${seen.run.metadata.name} needs it no longer`;
+    const why = stored(seen).status?.message ?? `WorkflowRun ${seen.run.metadata.name} no longer needs it`;
     const message = clip(why, maxTerminationMessage);
     const patch = { metadata: { uid: run.metadata.uid }, spec: { termination: { mode: "Immediate", message } } };
     try {
@@ -188,7 +188,7 @@ export function createEffects(
     } catch (error) {
       // Nothing ends before this does: whoever waits for it is told why.
       if (isForbidden(error)) {
-        const told = `Run ${run.metadata.name} cannot be asked to end: ${error.message}`;
+        const told = `could not cancel Run ${run.metadata.name}: ${error.message}`;
         tell(recorder, workflowRuns, seen.run, { type: "Warning", reason: "ChildRefused", message: told });
       }
       throw error;

@@ -176,7 +176,7 @@ test("a step says which limit it has passed, and one that is skipped which condi
   await plane.clock.elapse(6000);
   await plane.settle();
   expect((await plane.client.of(workflowRuns).get(metadata)).status?.jobs?.a?.steps).toMatchObject([
-    { message: "its if does not hold: 1 == 2" },
+    { message: "its if condition is false: 1 == 2" },
     { message: "the step took longer than 5s" },
   ]);
 });

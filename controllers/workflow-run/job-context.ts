@@ -83,8 +83,8 @@ export function workspaceNameOf(
 /** Why the files of a job are not there (any more); undefined while they are, or are being placed. */
 export function whyGone(found: Found<PersistentWorkspace>): string | undefined {
   const phase = found.kind === "ours" ? (found.object.status?.phase ?? "Pending") : "Released";
-  if (phase === "Lost") return "the Pod with the files of the job is gone";
-  return phase === "Released" ? "the files of the job were deleted" : undefined;
+  if (phase === "Lost") return "the job's Pod was lost, along with its files";
+  return phase === "Released" ? "the job's files were deleted" : undefined;
 }
 
 /** What stands under the name of the workspace of the current attempt of a job. */

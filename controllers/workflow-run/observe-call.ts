@@ -139,7 +139,9 @@ function observeEnd(
   };
   if (phase === "Succeeded") {
     if (hasRoom) return { type: "CHILD_SUCCEEDED", ...left, now };
-    return failed(`the outputs of WorkflowRun ${child.metadata.name} do not fit into the status of this one`);
+    return failed(
+      `the outputs of WorkflowRun ${child.metadata.name} do not fit into the status of the calling WorkflowRun`,
+    );
   }
   return failed(notSucceeded(`WorkflowRun ${child.metadata.name}`, { reason, message }));
 }

@@ -82,7 +82,7 @@ function missingRoom({ job, instance }: JobContext, budget: Budget): ReturnType<
   const length = stepCount(job);
   // A matrix has taken the room of all its instances.
   if (instance !== undefined || budget.take(length * stepBytes)) return undefined;
-  return { reason: "StatusTooLarge", message: `the status of the WorkflowRun has no room for ${length} steps more` };
+  return { reason: "StatusTooLarge", message: `${length} more steps do not fit into the status of the WorkflowRun` };
 }
 
 const storeOwner = (runtime: { metadata: { name: string }; spec: object } | undefined) =>
@@ -162,7 +162,7 @@ function observeWorkspace(
   }
   switch (found.kind) {
     case "foreign": {
-      const message = `a PersistentWorkspace named ${name} exists and belongs to somebody else`;
+      const message = `a PersistentWorkspace named ${name} already exists and has a different owner`;
       return { type: "NAME_TAKEN", message, now };
     }
     case "absent": {

@@ -69,7 +69,7 @@ function observeSum({ run, source }: Seen, status: WorkflowRunStatus, now: numbe
 function observeParent({ parent, run }: Seen, now: number, haste?: "at once"): WorkflowRunEvent | undefined {
   if (parent === undefined || isNeededBy(parent, run)) return undefined;
   const job = jobIn(parent, run);
-  const message = `WorkflowRun ${parent.metadata.name} does not need it any more: ${job?.message ?? "its job is over"}`;
+  const message = `WorkflowRun ${parent.metadata.name} no longer needs it: ${job?.message ?? "the calling job has ended"}`;
   const isHurried = haste !== undefined || parent.status?.shutdown === "Terminate";
   if (isHurried || job?.phase !== "Stopping") return { type: "TERMINATE", message, now };
   return { type: parent.status?.reason === "TimedOut" ? "TIME_OUT" : "STOP", message, now };
@@ -87,7 +87,7 @@ function observePending({ run, source }: Seen, now: number): WorkflowRunEvent | 
     case "missing":
       return { type: "INVALID", reason: "WorkflowNotFound", message: `there is no Workflow ${source.workflow}`, now };
     case "collision": {
-      const message = `a ControllerRevision named ${source.name} exists and belongs to somebody else; delete it`;
+      const message = `a ControllerRevision named ${source.name} already exists and has a different owner; delete it`;
       return { type: "INVALID", reason: "NameCollision", message, now };
     }
     case "unfrozen":
@@ -140,7 +140,7 @@ function observeWorkspaces(seen: Seen, status: WorkflowRunStatus, now: number): 
     const job = found.object.metadata.labels?.["workflows.kruntimes.io/job"];
     const jobPhase = status.jobs?.[job ?? ""]?.phase;
     if (phase === "Pending" && reason !== undefined && (jobPhase === "Running" || jobPhase === "Queued")) {
-      waits.push(`job ${job} waits for a place for its files: ${message ?? reason}`);
+      waits.push(`job ${job} is waiting for a workspace: ${message ?? reason}`);
     }
   }
   if (waits.length === 0) {

@@ -138,7 +138,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
       const { workflow, spec, used } = await gather(run);
       if (spec === undefined || !used.ok) return;
       const revision = snapshotOf(run, workflow, used);
-      if (revision.metadata.name !== name) throw new Error(`a snapshot named ${name} was asked for`);
+      if (revision.metadata.name !== name) throw new Error(`expected a snapshot named ${name}`);
       try {
         await revisions.create(revision);
       } catch (error) {

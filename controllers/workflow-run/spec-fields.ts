@@ -32,7 +32,7 @@ function specEvents(
   const asked = status.shutdown === undefined ? 0 : severity[status.shutdown];
   if (honoursDeprecated && shutdown !== undefined && shutdown !== status.observedSpecShutdown) {
     const type = shutdown === "Stop" ? "STOP" : "TERMINATE";
-    const message = `spec.shutdown says ${shutdown}`;
+    const message = `spec.shutdown is set to ${shutdown}`;
     if (severity[shutdown] > asked) events.push({ type, message, bySpec: true, now });
   }
   return events;

@@ -1,9 +1,9 @@
 import type { Run } from "#api/kinds/run.ts";
 
-const full = "the Pod with the files of the job is full";
-const unplaced = "the files of the job have no Pod yet";
-const notReady = "the Pod with the files of the job is not ready";
-const absent = "the files of the job are not there";
+const full = "the job's Pod is full";
+const unplaced = "the job's workspace is not bound to a Pod yet";
+const notReady = "the job's Pod is not ready";
+const absent = "the job's workspace is unavailable";
 
 /** By the reason of a Run that waits for its workspace. */
 const ofWorkspace: Readonly<Record<string, string>> = {
@@ -28,8 +28,8 @@ export function messageOf({ spec, status }: Run, boundPod?: string): string | un
   if (Object.hasOwn(ofWorkspace, reason)) return ofWorkspace[reason];
   const podNames = new Set([boundPod, assignedPod, ...attempts.map(({ pod }) => pod)]);
   let text = message;
-  for (const name of podNames) if (name) text = text?.replaceAll(`Pod ${name}`, "the Pod with the files of the job");
+  for (const name of podNames) if (name) text = text?.replaceAll(`Pod ${name}`, "the job's Pod");
   return spec.workspace === undefined
     ? text
-    : text?.replaceAll(`workspace ${spec.workspace.name}`, "the workspace of the job");
+    : text?.replaceAll(`workspace ${spec.workspace.name}`, "the job's workspace");
 }

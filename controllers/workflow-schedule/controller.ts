@@ -54,7 +54,7 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
       );
     }
     const waits = schedule.flatMap((entry) => nextTime(entry, now) ?? []).map((time) => time - clock.now());
-    return waits.length === 0 ? done : after(Math.min(longestWaitMs, ...waits), "its next time");
+    return waits.length === 0 ? done : after(Math.min(longestWaitMs, ...waits), "the next scheduled time");
   }
 
   async function create(workflow: Workflow, run: New<WorkflowRun>): Promise<void> {
@@ -62,7 +62,7 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
       informers.workflowRuns.noteWrite(await client.of(workflowRuns).create(run));
     } catch (error) {
       if (isAlreadyExists(error)) return;
-      const message = `the run of on.schedule cannot be created: ${asError(error).message}`;
+      const message = `could not create the WorkflowRun for on.schedule: ${asError(error).message}`;
       tell(recorder, workflows, workflow, { type: "Warning", reason: "ChildRefused", message });
       throw error;
     }

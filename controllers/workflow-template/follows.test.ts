@@ -35,7 +35,7 @@ test("a Workflow is valid as long as all that it uses is there and fits", async 
   await until("inner", /^True/);
   await until("outer", /^True/);
   await plane.client.of(actions).patch({ name: "lint", namespace }, action("{level: {required: true}}"));
-  await until("inner", /^False .*: Action "lint" must get input "level"/);
+  await until("inner", /^False .*: Action "lint" requires input "level"/);
   await until("outer", /^False/);
   await plane.client.of(actions).patch({ name: "lint", namespace }, action("{level: {required: false}}"));
   await until("outer", /^True/);

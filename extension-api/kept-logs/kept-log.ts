@@ -29,7 +29,7 @@ export async function keptLog(
   const prefix = linePrefix(runUid);
 
   function notKept(attempt: number): string {
-    const message = `nothing of attempt ${attempt} is kept: it printed nothing, or Pod ${pod} did not get to store it`;
+    const message = `no log is stored for attempt ${attempt}: either it printed nothing, or Pod ${pod} could not store the log in time`;
     return encodeRecord({
       run: runUid,
       attempt,
@@ -56,7 +56,7 @@ export async function keptLog(
         if (count >= last) return;
       }
     } catch (error) {
-      throw new LogUnavailableError(`the kept log of attempt ${attempt} cannot be read: ${asError(error).message}`, {
+      throw new LogUnavailableError(`could not read the stored log of attempt ${attempt}: ${asError(error).message}`, {
         cause: error,
       });
     }
@@ -118,7 +118,7 @@ async function* linesIn(compressed: AsyncIterable<Uint8Array>): AsyncGenerator<s
     bytes += chunk.length;
     // Two lines: a write that a full disk has cut off runs into the next.
     if (bytes > maxAttemptBytes || open.length > 2 * maxLineBytes)
-      throw new Error("it is not what an agent has stored");
+      throw new Error("the data exceeds the size limits of a log stored by an agent");
     const lines = (open + decoder.decode(chunk, { stream: true })).split("\n");
     open = lines.pop() ?? "";
     yield lines;

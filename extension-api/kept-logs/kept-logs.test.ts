@@ -67,7 +67,7 @@ test("an attempt that was not kept says so, and without any there is no log", as
   expect(messages(await forwards((await some.open()) ?? expect.unreachable()))).toEqual([
     "2a",
     "2b",
-    expect.stringContaining("nothing of attempt 3 is kept"),
+    expect.stringContaining("no log is stored for attempt 3"),
   ]);
   expect(await some.open("without-pods")).toBeUndefined();
   expect(await (await agents((response) => response.writeHead(404).end())).open()).toBeUndefined();
@@ -81,13 +81,13 @@ test("the question whether there is a log leaves no download open", async () => 
 
 test("three agents are asked, first the one that printed it, and their reason is passed on", async () => {
   const { open, links } = await agents((response) => response.writeHead(503).end("no such bucket"));
-  await expect(open()).rejects.toThrow("cannot be read now: no such bucket");
+  await expect(open()).rejects.toThrow("is temporarily unavailable: no such bucket");
   expect(links.map(({ name }) => name)).toEqual(["p4", "p1", "p2"]);
 });
 
 test("an agent that is silent is given up", async () => {
   const { open, clock } = await agents(() => clock.advance(15_000));
-  await expect(open()).rejects.toThrow("the store does not answer");
+  await expect(open()).rejects.toThrow("the artifact store did not respond");
 });
 
 test("a log of many windows is read backwards whole", async () => {
@@ -103,5 +103,5 @@ test.each([
   ["a line without an end", gzipSync(Buffer.alloc(4_000_000))],
 ])("%s in the store is told, and not read on", async (_, stored) => {
   const log = (await (await agents((response) => response.end(stored))).open()) ?? expect.unreachable();
-  await expect(forwards(log)).rejects.toThrow("the kept log of attempt 2 cannot be read");
+  await expect(forwards(log)).rejects.toThrow("could not read the stored log of attempt 2");
 });

@@ -29,7 +29,7 @@ export function keptLogs(deps: Deps): KeptLogs {
       if (items.every(({ metadata }) => metadata.deletionTimestamp !== undefined)) return undefined;
       // The Pod that has printed it knows it before the store does.
       const isOwn = ({ metadata }: Pod) => Number(metadata.name === wanted.pod);
-      let why = `no agent of Runtime ${runtime} runs yet`;
+      let why = `no agent of Runtime ${runtime} is running yet`;
       for (const pod of agentsAmong(items)
         .sort((a, b) => isOwn(b) - isOwn(a))
         .slice(0, maxAgents)) {
@@ -39,9 +39,7 @@ export function keptLogs(deps: Deps): KeptLogs {
           why = asError(error).message;
         }
       }
-      throw new LogUnavailableError(
-        `what the store has kept of the log of Pod ${wanted.pod} cannot be read now: ${why}`,
-      );
+      throw new LogUnavailableError(`the stored log of Pod ${wanted.pod} is temporarily unavailable: ${why}`);
     },
   };
 }
@@ -49,7 +47,7 @@ export function keptLogs(deps: Deps): KeptLogs {
 function fetcher({ link, clock }: Deps, { metadata, status }: Pod, { namespace, runUid }: KeptAttempts): FetchAttempt {
   return async (attempt, signal) => {
     const connection = await link({ namespace, name: metadata.name, uid: metadata.uid, ip: status?.podIP });
-    const cancel = clock.after(answerMs, () => connection.destroy(new Error("the store does not answer")));
+    const cancel = clock.after(answerMs, () => connection.destroy(new Error("the artifact store did not respond")));
     try {
       const { code, body } = await getOver(connection, `/runs/${runUid}/logs/${attempt}`, {}, signal);
       if (code === 200) return body;

@@ -65,9 +65,9 @@ export function decodeCursor(run: string, cursor: string): LogPosition {
   if (cursor === startCursor) return start;
   const [, of, attempt, seq, stdout, stderr, pod, position] = form.exec(cursor) ?? [];
   if (of === undefined) {
-    throw badRequest("the cursor is none that this API gave out; pass one back as it came, or leave it away");
+    throw badRequest("the cursor is invalid; pass a cursor exactly as this API returned it, or omit it");
   }
-  if (of !== run) throw expired("the cursor is of another Run that had this name");
+  if (of !== run) throw expired("the cursor belongs to another Run with the same name");
   const ends = stdout === undefined ? undefined : { stdout: Number(stdout), stderr: Number(stderr) };
   const place = { attempt: Number(attempt), seq: Number(seq), ...(ends && { ends }) };
   if (pod === undefined || position === undefined) return place;

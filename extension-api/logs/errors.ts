@@ -10,7 +10,7 @@ const retryAfterMs = 1000;
 export const badRequest = (message: string) => new StatusError(failure(400, "BadRequest", message));
 
 export const expired = (message: string) =>
-  new StatusError(failure(410, "Expired", `${message}; ask again without a cursor`));
+  new StatusError(failure(410, "Expired", `${message}; retry without a cursor`));
 
 export const tooMany = (message: string) => new StatusError(failure(429, "TooManyRequests", message), retryAfterMs);
 

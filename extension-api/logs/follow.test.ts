@@ -195,7 +195,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     world.run("a", { ...status, phase: "Failed" });
     expect(await next).toMatchObject({
       stream: "system",
-      message: "the log ends here: Pod p1 does not exist any more, and its log went with it",
+      message: "the log ends here: Pod p1 no longer exists, and its log was deleted with it",
       status: { code: 409, reason: "Conflict" },
       cursor: expect.any(String),
     });

@@ -104,7 +104,7 @@ export class PodGoneError extends Error {
   readonly pod: string;
 
   constructor(pod: string, options?: ErrorOptions) {
-    super(`Pod ${pod} does not exist any more, and its log went with it`, options);
+    super(`Pod ${pod} no longer exists, and its log was deleted with it`, options);
     this.pod = pod;
   }
 }

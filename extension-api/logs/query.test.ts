@@ -22,17 +22,17 @@ test.each(Object.entries(good))("%s", (_, { query, want }) => {
 });
 
 const bad: Record<string, { query: Record<string, string>; says: string }> = {
-  "no records": { query: { tailLines: "0" }, says: 'tailLines is a whole number from 1, not "0"' },
-  "a negative number": { query: { tailLines: "-1" }, says: "tailLines is a whole number" },
-  "a fraction": { query: { tailLines: "1.5" }, says: "tailLines is a whole number" },
-  "a word": { query: { tailLines: "all" }, says: "tailLines is a whole number" },
-  "an empty number": { query: { tailLines: "" }, says: "tailLines is a whole number" },
-  "attempt 0": { query: { attempt: "0" }, says: "attempt is a whole number from 1" },
-  "a follow that is neither": { query: { follow: "yes" }, says: 'follow is true or false, not "yes"' },
+  "no records": { query: { tailLines: "0" }, says: 'tailLines must be a positive integer, not "0"' },
+  "a negative number": { query: { tailLines: "-1" }, says: "tailLines must be a positive integer" },
+  "a fraction": { query: { tailLines: "1.5" }, says: "tailLines must be a positive integer" },
+  "a word": { query: { tailLines: "all" }, says: "tailLines must be a positive integer" },
+  "an empty number": { query: { tailLines: "" }, says: "tailLines must be a positive integer" },
+  "attempt 0": { query: { attempt: "0" }, says: "attempt must be a positive integer" },
+  "a follow that is neither": { query: { follow: "yes" }, says: 'follow must be true or false, not "yes"' },
   "a time that is none": { query: { sinceTime: "yesterday" }, says: 'not "yesterday"' },
   "a parameter that does not exist": {
     query: { tail: "5" },
-    says: 'unknown query parameter "tail"; there are follow, tailLines',
+    says: 'unknown query parameter "tail"; the supported parameters are follow, tailLines',
   },
 };
 

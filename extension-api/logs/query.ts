@@ -29,7 +29,9 @@ type Query = Readonly<Record<string, string | undefined>>;
 export function parseLogQuery(query: Query, accept?: string): LogQuery {
   const unknown = Object.keys(query).find((name) => !known.includes(name));
   if (unknown !== undefined) {
-    throw badRequest(`unknown query parameter ${JSON.stringify(unknown)}; there are ${known.join(", ")}`);
+    throw badRequest(
+      `unknown query parameter ${JSON.stringify(unknown)}; the supported parameters are ${known.join(", ")}`,
+    );
   }
   const cursor = query.cursor || undefined;
   return {
@@ -46,7 +48,7 @@ export function parseLogQuery(query: Query, accept?: string): LogQuery {
 export function isFollow({ follow }: Query): boolean {
   if (follow === undefined || follow === "false" || follow === "0") return false;
   if (follow === "true" || follow === "1") return true;
-  throw badRequest(`follow is true or false, not ${JSON.stringify(follow)}`);
+  throw badRequest(`follow must be true or false, not ${JSON.stringify(follow)}`);
 }
 
 function tailLinesOf(text: string | undefined): number {
@@ -55,7 +57,7 @@ function tailLinesOf(text: string | undefined): number {
 
 function count(name: string, text: string): number {
   const value = /^\d{1,15}$/.test(text) ? Number(text) : 0;
-  if (value < 1) throw badRequest(`${name} is a whole number from 1, not ${JSON.stringify(text)}`);
+  if (value < 1) throw badRequest(`${name} must be a positive integer, not ${JSON.stringify(text)}`);
   return value;
 }
 
@@ -63,7 +65,7 @@ function sinceOf(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const time = parseTime(text);
   if (time === undefined) {
-    throw badRequest(`sinceTime is a time like 2026-01-02T15:04:05Z, not ${JSON.stringify(text)}`);
+    throw badRequest(`sinceTime must be a timestamp such as 2026-01-02T15:04:05Z, not ${JSON.stringify(text)}`);
   }
   return time;
 }

@@ -82,7 +82,7 @@ export class RunLogReader {
     if (log === undefined) return;
     // Opens the log also where there is nothing to look for: who cannot have it shall hear that before anything is sent.
     if ((await log.has(positionIn(log.podUid, place), this.#view.oldestOf(segment))) || this.#follows) return;
-    throw expired(`the log of Pod ${segment.pod} does not go back to the cursor any more`);
+    throw expired(`the log of Pod ${segment.pod} no longer contains the cursor's position`);
   }
 
   /**
@@ -284,7 +284,7 @@ export class RunLogReader {
     const beginsMs = endedMs === undefined ? undefined : await log.beginsMs(endedMs);
     if (endedMs === undefined || beginsMs === undefined || beginsMs <= endedMs) return undefined;
     const time = timestamp(beginsMs);
-    const what = `nothing ${isBegun ? "more " : ""}of ${attempts(from, to)} is kept: the node has removed older records, and the log of Pod ${pod} begins at ${time}`;
+    const what = `no ${isBegun ? "more " : ""}output of ${attempts(from, to)} is available: the node has removed older records, and the log of Pod ${pod} begins at ${time}`;
     return this.#system(what, { attempt: to, time });
   }
 
@@ -353,7 +353,7 @@ export class RunLogReader {
   }
 
   #goneItem({ pod, from, to }: Segment, what: string): LogItem {
-    const message = `${what} of ${attempts(from, to)} is gone with Pod ${pod}`;
+    const message = `${what} of ${attempts(from, to)} was deleted with Pod ${pod}`;
     return this.#system(message, { attempt: to, time: timestamp(this.#deps.clock.now()) });
   }
 

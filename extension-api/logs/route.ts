@@ -20,7 +20,7 @@ export function createLogRoute(service: LogService): LogRoute {
       const known = groups.logs.discovery[request.path.replace(/\/$/, "")];
       if (known !== undefined && request.method === "GET") return known;
       const log = logRequest(request);
-      if (log.query.follow) throw badRequest("a log that is followed has to be asked for as a stream");
+      if (log.query.follow) throw badRequest("following a log requires a streaming request");
       return service.snapshot(log);
     },
     async watch(request) {
@@ -42,11 +42,12 @@ export function logRequest({ method, path, query = {}, accept, signal }: ApiRequ
       failure(
         404,
         "NotFound",
-        `there is no ${path}; a log is at ${logPath("NAMESPACE", "RUN")}`.replaceAll("%20", " "),
+        `${path} was not found; logs are served at ${logPath("NAMESPACE", "RUN")}`.replaceAll("%20", " "),
       ),
     );
   }
-  if (method !== "GET") throw new StatusError(failure(405, "MethodNotAllowed", `a log takes GET, not ${method}`));
+  if (method !== "GET")
+    throw new StatusError(failure(405, "MethodNotAllowed", `the log endpoint only supports GET, not ${method}`));
   return {
     namespace: decode(namespace),
     name: decode(name),

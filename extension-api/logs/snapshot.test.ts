@@ -122,7 +122,12 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     for (const query of [{}, { cursor: "start" }]) {
       const { items } = await world.snapshot("a", query);
       expect(items).toEqual([
-        { attempt: 1, time: expect.any(String), stream: "system", message: "the log of attempt 1 is gone with Pod p1" },
+        {
+          attempt: 1,
+          time: expect.any(String),
+          stream: "system",
+          message: "the log of attempt 1 was deleted with Pod p1",
+        },
         expect.objectContaining({ message: "two" }),
       ]);
     }
@@ -169,7 +174,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     for (const query of [{}, { cursor: "start" }]) {
       const { items, cursor } = await world.snapshot("a", query);
       const message = expect.stringMatching(
-        /^nothing of attempt 1 is kept: the node has removed older records, and the log of Pod p1 begins at 20\d\d-.*Z$/,
+        /^no output of attempt 1 is available: the node has removed older records, and the log of Pod p1 begins at 20\d\d-.*Z$/,
       );
       expect(items).toEqual([{ attempt: 1, time: expect.any(String), stream: "system", message }]);
       expect((await world.snapshot("a", { cursor })).items).toEqual([]);
@@ -201,7 +206,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 409,
       reason: "Conflict",
-      says: "Pod p1 does not exist any more",
+      says: "Pod p1 no longer exists",
     },
     "a Pod that is gone, after the Run's end": {
       act: (w) => {
@@ -211,7 +216,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 409,
       reason: "Conflict",
-      says: "Pod p1 does not exist any more",
+      says: "Pod p1 no longer exists",
     },
     "another Pod of the same name": {
       act: (w) => {
@@ -220,7 +225,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 409,
       reason: "Conflict",
-      says: "Pod p1 does not exist any more",
+      says: "Pod p1 no longer exists",
     },
     "a chosen attempt whose Pod is gone": {
       act: (w) => {
@@ -229,7 +234,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 409,
       reason: "Conflict",
-      says: "Pod p0 does not exist any more",
+      says: "Pod p0 no longer exists",
     },
     "a node that does not answer": {
       act: (w) => {
@@ -254,7 +259,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 410,
       reason: "Expired",
-      says: "another Run that had this name; ask again without a cursor",
+      says: "another Run with the same name; retry without a cursor",
     },
     "a cursor older than the file": {
       act: async (w) => {
@@ -264,7 +269,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 410,
       reason: "Expired",
-      says: "does not go back to the cursor any more; ask again without a cursor",
+      says: "no longer contains the cursor's position; retry without a cursor",
     },
   };
 

@@ -21,7 +21,7 @@ export function clusterRuns(deps: {
       } catch (error) {
         if (isNotFound(error)) throw error;
         const message = errorMessage(error);
-        throw new LogUnavailableError(`Run ${name} cannot be looked up now: ${message}`, { cause: error });
+        throw new LogUnavailableError(`could not look up Run ${name}: ${message}`, { cause: error });
       }
     },
   };

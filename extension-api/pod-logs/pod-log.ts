@@ -103,9 +103,7 @@ export class PodLog implements AgentLog {
         return;
       }
       if (chunk === "lost") {
-        throw new TooSlowError(
-          "this reader is slower than the log grows, which others read, too; go on with the cursor",
-        );
+        throw new TooSlowError("the client fell too far behind the shared log stream; reconnect with the last cursor");
       }
       joined.at = chunk.end && positionOf(chunk.end);
       yield { lines: chunk.byRun.get(run) ?? [], end: joined.at };

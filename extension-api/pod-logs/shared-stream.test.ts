@@ -249,7 +249,7 @@ test("a Run whose records the node removed is told, also where the log of an ear
   stored.rotate();
   world.pod("p1").print(world.line("other", 2, "what pushed it out"));
   expect(messages((await world.snapshot("a")).items)).toEqual([
-    expect.stringMatching(/^nothing of attempt 1 is kept: the node has removed older records/),
+    expect.stringMatching(/^no output of attempt 1 is available: the node has removed older records/),
   ]);
 });
 

@@ -19,9 +19,9 @@ export class Counters {
 
   metrics(): readonly Metric[] {
     return [
-      by("code", `${prefix}answers_total`, "counter", "Answers by their HTTP code.", this.#answers),
-      single(`${prefix}stream_records_total`, "counter", "Records sent to followers.", this.#records),
-      single(`${prefix}stream_bytes_total`, "counter", "Bytes sent to followers.", this.#bytes),
+      by("code", `${prefix}answers_total`, "counter", "Number of responses, by HTTP status code.", this.#answers),
+      single(`${prefix}stream_records_total`, "counter", "Number of records sent to log followers.", this.#records),
+      single(`${prefix}stream_bytes_total`, "counter", "Number of bytes sent to log followers.", this.#bytes),
     ];
   }
 }
@@ -34,14 +34,14 @@ export function streamMetrics(now: {
   readonly bytes: number;
 }): readonly Metric[] {
   return [
-    single(`${prefix}followers`, "gauge", "Streams of records that are open.", now.followers),
-    single(`${prefix}snapshots`, "gauge", "Snapshots under way.", now.snapshots),
+    single(`${prefix}followers`, "gauge", "Number of open log streams.", now.followers),
+    single(`${prefix}snapshots`, "gauge", "Number of log snapshot requests in progress.", now.snapshots),
     single(
       `${prefix}pod_streams`,
       "gauge",
-      "Logs of Pods that are followed, each for all of its readers.",
+      "Number of Pod logs being followed. Clients of the same Pod share one stream.",
       now.streams,
     ),
-    single(`${prefix}waiting_bytes`, "gauge", "What waits for slow followers, in bytes.", now.bytes),
+    single(`${prefix}waiting_bytes`, "gauge", "Number of bytes buffered for slow followers.", now.bytes),
   ];
 }

@@ -32,21 +32,21 @@ const refused: Record<string, { client: Certificate | undefined; headers?: Recor
   "forged headers on a connection without a certificate": {
     client: undefined,
     headers: { "x-remote-user": "admin", "x-remote-group": "system:masters" },
-    says: "through the Kubernetes API server only",
+    says: "only accepts requests through the Kubernetes API server",
   },
   "forged headers with a certificate of another authority": {
     client: makeCertificate("front-proxy-client", stranger),
-    says: "not signed by the authority of the aggregation layer",
+    says: "not signed by the aggregation layer's CA",
   },
   "forged headers with a certificate that signs itself": {
     client: makeCertificate("front-proxy-client"),
-    says: "not signed by the authority of the aggregation layer",
+    says: "not signed by the aggregation layer's CA",
   },
   "a certificate of the authority with a name that is not allowed": {
     client: makeCertificate("kube-scheduler", frontProxyCa),
-    says: "kube-scheduler is no name of the aggregation layer",
+    says: "kube-scheduler is not an allowed client name for the aggregation layer",
   },
-  "a right connection that names no user": { client: frontProxy, headers: {}, says: "names no user" },
+  "a right connection that names no user": { client: frontProxy, headers: {}, says: "does not identify a user" },
 };
 
 test.each(Object.entries(refused))(
@@ -215,7 +215,7 @@ test("a 409 Conflict means the Run's assigned Pod no longer exists, for a snapsh
   for (const asked of [path, `${path}?follow=true`]) {
     const answer = await api.ask(asked);
     expect(answer.status()).toMatchObject({ code: 409, reason: "Conflict" });
-    expect(answer.status().message).toContain("Pod p1 does not exist any more, and its log went with it");
+    expect(answer.status().message).toContain("Pod p1 no longer exists, and its log was deleted with it");
   }
 });
 

@@ -31,16 +31,18 @@ export function callerOf(peer: Peer, headers: Headers, config: RequestHeaders): 
   if (!peer.trusted) {
     throw unauthorized(
       peer.name === undefined
-        ? "this API is reached through the Kubernetes API server only"
-        : `the client certificate of ${peer.name} is not signed by the authority of the aggregation layer`,
+        ? "this API only accepts requests through the Kubernetes API server"
+        : `the client certificate of ${peer.name} is not signed by the aggregation layer's CA`,
     );
   }
   const { allowedNames } = config;
   if (peer.name === undefined || (allowedNames.length > 0 && !allowedNames.includes(peer.name))) {
-    throw unauthorized(`${peer.name ?? "a certificate without a name"} is no name of the aggregation layer`);
+    throw unauthorized(
+      `${peer.name ?? "a certificate without a name"} is not an allowed client name for the aggregation layer`,
+    );
   }
   const [user] = present(headers, config.username);
-  if (user === undefined) throw unauthorized(`the request names no user (${config.username.join(", ")})`);
+  if (user === undefined) throw unauthorized(`the request does not identify a user (${config.username.join(", ")})`);
   const [uid] = present(headers, config.uid ?? []);
   const extra = (config.extraPrefix ?? []).flatMap((prefix) =>
     Object.keys(headers)

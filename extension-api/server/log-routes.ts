@@ -58,7 +58,7 @@ async function log(request: FastifyRequest, reply: FastifyReply, deps: LogRoutes
   });
   const asked = { ...log, user };
   const { namespace, name, query } = asked;
-  deps.logger.debug("a log is read", { user, run: `${namespace}/${name}`, follow: query.follow });
+  deps.logger.debug("reading a log", { user, run: `${namespace}/${name}`, follow: query.follow });
   if (!query.follow) return deps.service.snapshot(asked);
 
   const sendAway = () => leaving.abort(goingAway());
@@ -82,12 +82,16 @@ async function log(request: FastifyRequest, reply: FastifyReply, deps: LogRoutes
 
 const goingAway = () =>
   new StatusError(
-    failure(503, "ServiceUnavailable", "this replica of the log service ends; go on with the cursor"),
+    failure(
+      503,
+      "ServiceUnavailable",
+      "this replica of the log service is shutting down; reconnect with the last cursor",
+    ),
     1000,
   );
 
 function single(query: Readonly<Record<string, string | readonly string[]>>): Record<string, string> {
   const twice = Object.keys(query).find((name) => typeof query[name] !== "string");
-  if (twice !== undefined) throw badRequest(`${twice} is given twice`);
+  if (twice !== undefined) throw badRequest(`${twice} is specified more than once`);
   return query as Record<string, string>;
 }

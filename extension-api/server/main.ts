@@ -55,20 +55,21 @@ export async function main(args: readonly string[]): Promise<void> {
     port: flags.probePort,
     logger,
     routes: probeRoutes({
-      notReady: () => (isReady ? undefined : "the identity of the aggregation layer is not known yet"),
+      notReady: () =>
+        isReady ? undefined : "the aggregation layer's authentication configuration has not been loaded yet",
       metrics: () => [
         ...counters.metrics(),
         ...streamMetrics({ ...service.stats(), ...logs.stats() }),
         single(
           "kruntimes_run_extension_api_session_connections",
           "gauge",
-          "Connections to sessions.",
+          "Number of open session connections.",
           sessions.connections,
         ),
         single(
           "kruntimes_run_extension_api_certificate_expiry_timestamp_seconds",
           "gauge",
-          "When the certificate in use expires.",
+          "Expiry time of the current serving certificate.",
           expiryOf(pair) / 1000,
         ),
       ],

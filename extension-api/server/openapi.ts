@@ -4,7 +4,7 @@ import { defaultTailLines, maxTailLines } from "../logs/query.ts";
 const path = `${logsRoot}/${logsVersion}/namespaces/{namespace}/runs/{name}/log`;
 const operationId = "readLogsKruntimesIoV1alpha1NamespacedRunLog";
 const kind = { group: logsGroup, version: logsVersion, kind: "RunLog" };
-const summary = "The log of a Run: what its program printed, and nothing of other Runs.";
+const summary = "The log of a Run. It contains only the output of that Run's program.";
 
 interface Parameter {
   readonly name: string;
@@ -16,32 +16,42 @@ interface Parameter {
 const parameters: readonly Parameter[] = [
   { name: "namespace", in: "path", type: "string", description: "namespace of the Run" },
   { name: "name", in: "path", type: "string", description: "name of the Run" },
-  { name: "follow", in: "query", type: "boolean", description: "go on until the Run has ended, one record a line" },
+  { name: "follow", in: "query", type: "boolean", description: "stream records, one per line, until the Run ends" },
   {
     name: "tailLines",
     in: "query",
     type: "integer",
-    description: `how many of the newest records; default ${defaultTailLines}, at most ${maxTailLines}`,
+    description: `number of most recent records to return; defaults to ${defaultTailLines}, at most ${maxTailLines}`,
   },
   {
     name: "cursor",
     in: "query",
     type: "string",
-    description: "only what comes after the record that the cursor came with",
+    description: "only return records after this cursor",
   },
-  { name: "attempt", in: "query", type: "integer", description: "only this attempt, from 1" },
-  { name: "sinceTime", in: "query", type: "string", description: "only records of this time (RFC 3339) and later" },
+  {
+    name: "attempt",
+    in: "query",
+    type: "integer",
+    description: "only return records of this attempt; the first attempt is 1",
+  },
+  {
+    name: "sinceTime",
+    in: "query",
+    type: "string",
+    description: "only return records written at or after this time (RFC 3339)",
+  },
 ];
 
 const codes: Readonly<Record<number, string>> = {
   200: "OK",
-  400: "a parameter is wrong",
+  400: "a parameter is invalid",
   401: "Unauthorized",
-  404: "there is no such Run",
-  409: "the Pod of the Run is gone, and its log with it",
+  404: "the Run does not exist",
+  409: "the Run's Pod was deleted, along with its log",
   410: "the cursor is older than the log",
-  429: "too many requests at a time",
-  503: "the log cannot be read now",
+  429: "too many concurrent requests",
+  503: "the log is temporarily unavailable",
 };
 
 const record = "io.kruntimes.logs.v1alpha1.RunLogRecord";
@@ -56,14 +66,14 @@ const schemas = (prefix: string) => ({
     description: "One record of the log of a Run.",
     required: ["attempt", "time", "stream", "message"],
     properties: {
-      attempt: { type: "integer", format: "int64", description: "attempt of the Run, from 1" },
-      seq: { type: "integer", format: "int64", description: "position in the attempt, from 1" },
+      attempt: { type: "integer", format: "int64", description: "attempt number, starting at 1" },
+      seq: { type: "integer", format: "int64", description: "position of the record in the attempt, starting at 1" },
       time: { ...text("when the output was written"), format: "date-time" },
-      stream: text("stdout, stderr, or system for words of the platform"),
+      stream: text("stdout, stderr, or system for messages from kruntimes"),
       message: text("the line without its newline"),
-      partial: { type: "boolean", description: "the line goes on in the next record of its stream" },
-      encoding: text("base64 when the bytes are no UTF-8"),
-      cursor: text("opaque; passed back, it continues after this record"),
+      partial: { type: "boolean", description: "true if the line continues in the next record of the same stream" },
+      encoding: text("base64 if the output is not valid UTF-8"),
+      cursor: text("opaque value; pass it as the cursor parameter to continue after this record"),
     },
   },
   [log]: {
@@ -72,7 +82,7 @@ const schemas = (prefix: string) => ({
     required: ["items", "cursor"],
     properties: {
       items: { type: "array", description: "the records", items: { $ref: `${prefix}${record}` } },
-      cursor: text("opaque; passed back, it continues after the last record"),
+      cursor: text("opaque value; pass it as the cursor parameter to continue after the last record"),
     },
     "x-kubernetes-group-version-kind": [kind],
   },

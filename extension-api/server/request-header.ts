@@ -29,7 +29,7 @@ export function parseRequestHeaders({ data = {} }: ConfigMap): RequestHeaders {
   const headers = (name: string) => list(data, name).map((header) => header.toLowerCase());
   const username = headers("requestheader-username-headers");
   if (username.length === 0) {
-    throw new Error(`requestheader-username-headers is empty: no header names the caller`);
+    throw new Error(`requestheader-username-headers is empty, so the caller cannot be identified`);
   }
   return {
     ca,
@@ -49,5 +49,5 @@ function list(data: Readonly<Record<string, string>>, name: string): readonly st
   } catch {
     // said below
   }
-  throw new Error(`${name} is no JSON list of texts: ${text}`);
+  throw new Error(`${name} is not a JSON array of strings: ${text}`);
 }

@@ -70,14 +70,17 @@ test("without the ConfigMap there is nobody to believe, and the service does not
 
 const faults: Record<string, { change: Record<string, string>; says: string }> = {
   "no authority": { change: { "requestheader-client-ca-file": "" }, says: "runs without an aggregation layer" },
-  "no header for the user": { change: { "requestheader-username-headers": "[]" }, says: "no header names the caller" },
+  "no header for the user": {
+    change: { "requestheader-username-headers": "[]" },
+    says: "the caller cannot be identified",
+  },
   "a list that is none": {
     change: { "requestheader-allowed-names": "front" },
-    says: "requestheader-allowed-names is no JSON list",
+    says: "requestheader-allowed-names is not a JSON array",
   },
   "a list of numbers": {
     change: { "requestheader-group-headers": "[1]" },
-    says: "requestheader-group-headers is no JSON list",
+    says: "requestheader-group-headers is not a JSON array",
   },
 };
 

@@ -25,7 +25,7 @@ export async function watchRequestHeaders(
   await informer.whenSynced(signal);
   const now = informer.get(`${namespace}/${name}`);
   if (now === undefined)
-    throw new Error(`there is no ConfigMap ${namespace}/${name}: this is no Kubernetes API server`);
+    throw new Error(`there is no ConfigMap ${namespace}/${name}, so the server is not a Kubernetes API server`);
   let current = parseRequestHeaders(now);
   informer.onChange((_, next: ConfigMap | undefined) => {
     try {
@@ -33,10 +33,12 @@ export async function watchRequestHeaders(
       const headers = parseRequestHeaders(next);
       if (JSON.stringify(headers) === JSON.stringify(current)) return;
       current = headers;
-      deps.logger.info("the identity of the aggregation layer has changed", { names: headers.allowedNames.join(",") });
+      deps.logger.info("the aggregation layer's authentication configuration has changed", {
+        names: headers.allowedNames.join(","),
+      });
       use(headers);
     } catch (error) {
-      deps.logger.warn(`ConfigMap ${namespace}/${name} cannot be used; the last one stays`, { error });
+      deps.logger.warn(`ConfigMap ${namespace}/${name} cannot be used; keeping the previous configuration`, { error });
     }
   });
   return current;

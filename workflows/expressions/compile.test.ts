@@ -51,19 +51,22 @@ test.each(Object.entries(accepted))("%s", (_, { text, paths }) => {
 const refused: Record<string, { text: string; want: [message: string, advice: RegExp] }> = {
   "an expression that is not closed": {
     text: `a\nb \${{ x`,
-    want: ["2:3: this expression is not closed with }}", /^Write }}/],
+    want: ["2:3: this expression is not closed with }}", /^Add }}/],
   },
   "an expression with an open string": {
     text: `\${{ 'x }}`,
-    want: ["1:1: this expression is not closed with }}", /^Write }}/],
+    want: ["1:1: this expression is not closed with }}", /^Add }}/],
   },
   nothing: { text: `\${{ }}`, want: ["1:4: the expression is empty", /between the braces/] },
   "a context that is not there": {
     text: `\${{ nope.X }}`,
-    want: ['1:5: there is no "nope" here', /needs, jobs, inputs, run, job, env and steps/],
+    want: ['1:5: unknown name "nope"', /needs, jobs, inputs, run, job, env and steps/],
   },
-  "a word without quotes": { text: `\${{ x == hello }}`, want: ['1:5: there is no "x" here', /single quotes/] },
-  "a string in double quotes": { text: `\${{ "x" }}`, want: ["1:5: strings stand in single quotes here", /'text'/] },
+  "a word without quotes": { text: `\${{ x == hello }}`, want: ['1:5: unknown name "x"', /single quotes/] },
+  "a string in double quotes": {
+    text: `\${{ "x" }}`,
+    want: ["1:5: strings in expressions must use single quotes", /'text'/],
+  },
   "a function that is not there": {
     text: `\${{ hashFiles('x') }}`,
     want: ['1:5: there is no function "hashFiles"', /sha256sum/],
@@ -80,24 +83,24 @@ const refused: Record<string, { text: string; want: [message: string, advice: Re
     text: `\${{ toJSON(1, 2) }}`,
     want: ["1:5: too many parameters supplied (toJSON)", /./],
   },
-  "an operator that is not there": { text: `\${{ 1 + 2 }}`, want: ['1:7: "+" means nothing here', /./] },
-  "an end too early": { text: `\${{ contains('x', }}`, want: ["1:17: the expression ends too early", /./] },
-  "a symbol in the wrong place": { text: `\${{ 1 ) }}`, want: ['1:7: ")" cannot stand here', /./] },
+  "an operator that is not there": { text: `\${{ 1 + 2 }}`, want: ['1:7: "+" is not valid in an expression', /./] },
+  "an end too early": { text: `\${{ contains('x', }}`, want: ["1:17: unexpected end of expression", /./] },
+  "a symbol in the wrong place": { text: `\${{ 1 ) }}`, want: ['1:7: unexpected ")"', /./] },
   "a step that is not there": {
     text: `\${{ steps.nope.outputs.x }}`,
     want: ['1:11: there is no earlier step "nope" in steps', /a and b/],
   },
   "a step that comes later": {
     text: `\${{ steps.later.outputs.x }}`,
-    want: ['1:11: step "later" has not run yet at this place', /a and b/],
+    want: ['1:11: step "later" has not run yet at this point', /a and b/],
   },
   "a member of a step that is not there": {
     text: `\${{ steps.a.output }}`,
-    want: ['1:13: there is no member "output" in steps.a', /outputs, outcome and conclusion/],
+    want: ['1:13: there is no property "output" in steps.a', /outputs, outcome and conclusion/],
   },
   "a job that is not needed": {
     text: `\${{ needs.other.outputs.x }}`,
-    want: ['1:11: job "other" is not a direct need of "deploy"; add it to its needs', /build/],
+    want: ['1:11: job "deploy" does not list job "other" in needs; add it there', /build/],
   },
   "a job that is not there": {
     text: `\${{ jobs.nope.outputs.x }}`,
@@ -105,54 +108,60 @@ const refused: Record<string, { text: string; want: [message: string, advice: Re
   },
   "the job itself": {
     text: `\${{ needs.deploy.outputs.x }}`,
-    want: ['1:11: job "deploy" cannot refer to itself; its own steps are in steps', /build/],
+    want: ['1:11: job "deploy" cannot refer to itself; use the steps context to refer to its steps', /build/],
   },
   "an output that is not declared": {
     text: `\${{ needs.build.outputs.nope }}`,
-    want: ['1:25: there is no output "nope" in needs.build.outputs', /^Declared there: tag\./],
+    want: ['1:25: there is no output "nope" in needs.build.outputs', /^Declared names: tag\./],
   },
   "an output of a member of every object": {
     text: `\${{ needs.build.outputs.constructor }}`,
     want: ['1:25: there is no output "constructor" in needs.build.outputs', /tag/],
   },
-  "a whole context": { text: `\${{ steps }}`, want: ['1:5: "steps" has no value of its own', /steps\.a.*toJSON/] },
+  "a whole context": {
+    text: `\${{ steps }}`,
+    want: ['1:5: "steps" is an object and cannot be used as a string', /steps\.a.*toJSON/],
+  },
   "a whole context that is compared": {
     text: `\${{ needs == 'x' }}`,
-    want: ['1:5: "needs" has no value of its own', /needs\.build/],
+    want: ['1:5: "needs" is an object and cannot be used as a string', /needs\.build/],
   },
   "all outputs": {
     text: `\${{ steps.a.outputs }}`,
-    want: ['1:5: "steps.a.outputs" has no value of its own', /toJSON\(steps\.a\.outputs\)/],
+    want: ['1:5: "steps.a.outputs" is an object and cannot be used as a string', /toJSON\(steps\.a\.outputs\)/],
   },
-  "a whole step": { text: `\${{ steps.a }}`, want: ['1:5: "steps.a" has no value of its own', /steps\.a\.outputs/] },
+  "a whole step": {
+    text: `\${{ steps.a }}`,
+    want: ['1:5: "steps.a" is an object and cannot be used as a string', /steps\.a\.outputs/],
+  },
   "a step in a group": {
     text: `\${{ (steps.a).outputs.x }}`,
-    want: ['1:6: "steps.a" has no value of its own', /steps\.a\.outputs/],
+    want: ['1:6: "steps.a" is an object and cannot be used as a string', /steps\.a\.outputs/],
   },
   "a list of all steps": {
     text: `\${{ steps.*.outputs.x }}`,
-    want: ['1:5: "steps.*" is a list, which has no text of its own', /contains/],
+    want: ['1:5: "steps.*" is a list and cannot be used as a string', /contains/],
   },
   "a member that none of the needs has": {
     text: `\${{ join(needs.*.outcome, ',') }}`,
-    want: ['1:18: there is no member "outcome" in needs.*', /outputs and result/],
+    want: ['1:18: there is no property "outcome" in needs.*', /outputs and result/],
   },
   "a member of a result": {
     text: `\${{ steps.a.outcome.x }}`,
-    want: ['1:21: "steps.a.outcome" is a text and has no members', /./],
+    want: ['1:21: "steps.a.outcome" is a string and has no properties', /./],
   },
   "a status function outside of an if": {
     text: `\${{ failure() }}`,
-    want: ["1:5: failure() cannot be asked in a step", /in an if/],
+    want: ["1:5: failure() is not available in a step", /in an if/],
   },
   "a context of other places": {
     text: `\${{ matrix.x }}`,
-    want: ['1:5: "matrix" is not known in a step', /Known here/],
+    want: ['1:5: "matrix" is not available in a step', /Available names/],
   },
-  "a context of GitHub": { text: `\${{ github.sha }}`, want: ['1:5: there is no "github" here', /run\.name/] },
+  "a context of GitHub": { text: `\${{ github.sha }}`, want: ['1:5: unknown name "github"', /run\.name/] },
   "a step of which the name is calculated": {
     text: `\${{ steps[needs.build.outputs.tag].outcome }}`,
-    want: ['1:5: the earlier step after "steps" must be written out', /a and b/],
+    want: ['1:5: the earlier step after "steps" must be a literal name', /a and b/],
   },
   "all outputs as a list": {
     text: `\${{ join(steps.a.outputs.*) }}`,
@@ -160,7 +169,7 @@ const refused: Record<string, { text: string; want: [message: string, advice: Re
   },
   "a member of an output": {
     text: `\${{ steps.a.outputs.x.y }}`,
-    want: ["1:23: an output is a text and has no members", /fromJSON/],
+    want: ["1:23: each output is a string and has no properties", /fromJSON/],
   },
   "a name inside the index of another": {
     text: `\${{ steps.a.outputs[steps.nope.outputs.x] }}`,
@@ -168,16 +177,16 @@ const refused: Record<string, { text: string; want: [message: string, advice: Re
   },
   "a fault behind a string of several lines": {
     text: `\${{ format('a\nb', 1) == nope }}`,
-    want: ['2:11: there is no "nope" here', /steps/],
+    want: ['2:11: unknown name "nope"', /steps/],
   },
-  "a fault on a later line": { text: `x\n  \${{\n 'a' == nope }}`, want: ['3:9: there is no "nope" here', /steps/] },
+  "a fault on a later line": { text: `x\n  \${{\n 'a' == nope }}`, want: ['3:9: unknown name "nope"', /steps/] },
   "nesting that is too deep": {
     text: `\${{ ${"(".repeat(60)}1${")".repeat(60)} }}`,
     want: ["1:55: exceeded max expression depth 50 (()", /./],
   },
   "negations without end": {
     text: `\${{ ${"!".repeat(999)}1 }}`,
-    want: ["1:4: the expression has more than 1000 parts", /./],
+    want: ["1:4: the expression has more than 1000 tokens", /./],
   },
   "an expression that is too long": {
     text: `\${{ '${"x".repeat(8192)}' }}`,
@@ -207,7 +216,9 @@ test("all faults of all expressions are reported", () => {
 
 test("more expressions than a field may have are refused once", () => {
   const { errors } = compile(`\${{ 1 }}`.repeat(257));
-  expect(errors).toMatchObject([{ type: "FieldValueTooLong", message: "there are 257 expressions, more than 256" }]);
+  expect(errors).toMatchObject([
+    { type: "FieldValueTooLong", message: "there are 257 expressions, but the limit is 256" },
+  ]);
 });
 
 test("whatever is written, compiling ends with errors that point into the text", () => {

@@ -39,7 +39,7 @@ export interface CompileResult {
   readonly errors: readonly FieldError[];
 }
 
-const unclosed = "Write }} at its end.";
+const unclosed = "Add }} at the end of the expression.";
 
 /**
  * Compiles the `${{ }}` of one field.
@@ -62,8 +62,8 @@ export function compileTemplate(
   const expressions: Expression[] = [];
   const errors: FieldError[] = [];
   if (split.spans.length > limits.expressionsInField) {
-    const message = `there are ${split.spans.length} expressions, more than ${limits.expressionsInField}`;
-    errors.push(tooLong(path, message, "Take a value once and keep it in a variable of the script."));
+    const message = `there are ${split.spans.length} expressions, but the limit is ${limits.expressionsInField}`;
+    errors.push(tooLong(path, message, "Assign a repeated value to a script variable, and reuse the variable."));
   }
   for (const span of split.spans.slice(0, limits.expressionsInField)) {
     const mayBeSecret = secrets === "anywhere" || (secrets === "alone" && span.end - span.start === text.length);
@@ -99,8 +99,8 @@ function wholeSpan(text: string): Span | { offset: number; message: string; advi
   // GitHub takes such a text as true, whatever the expression says.
   return {
     offset: second?.start ?? span?.start ?? 0,
-    message: "a condition is one expression as a whole",
-    advice: "Leave ${{ and }} out: the whole field is read as an expression.",
+    message: "a condition must be a single expression, with no text around it",
+    advice: "Remove ${{ and }}. The whole field is evaluated as an expression.",
   };
 }
 

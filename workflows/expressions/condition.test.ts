@@ -66,7 +66,7 @@ test.each(Object.entries(cases))("%s", (text, want) => {
 test("a condition that has no value says where", () => {
   expect(evaluateCondition(conditionOf("fromJSON(env.V)"), values, well)).toEqual({
     ok: false,
-    message: expect.stringMatching(/^fromJSON\(env\.V\) at 1:1: fromJSON cannot read its argument/),
+    message: expect.stringMatching(/^fromJSON\(env\.V\) at 1:1: fromJSON cannot parse its argument/),
   });
 });
 
@@ -89,9 +89,7 @@ test("a text that is one expression has its value, and every other text a text",
 
 test("errors in a value have the path of their text", () => {
   const { errors } = compileValue({ a: ["x", { b: "${{ nope }}" }] }, scopes.strategy, "matrix");
-  expect(errors.map(({ path, message }) => [path, message])).toEqual([
-    ["matrix.a[1].b", '1:5: there is no "nope" here'],
-  ]);
+  expect(errors.map(({ path, message }) => [path, message])).toEqual([["matrix.a[1].b", '1:5: unknown name "nope"']]);
   const missing = compileValue(["${{ needs.n.outputs.x }}"], scopes.strategy, "matrix");
   const succeeded = { ...values, needs: { n: { result: "success", outputs: {} } } };
   expect(evaluateValueTemplate(missing.value, succeeded)).toMatchObject({

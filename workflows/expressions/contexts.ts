@@ -16,19 +16,19 @@ export interface KnownStep {
 
 /** `run`: the WorkflowRun. */
 export const runContext: Shape = membersOf(
-  "member",
+  "property",
   ["name", "uid", "namespace", "workflow", "attempt", "reason", "message"].map((name) => [name, leaf]),
 );
 
 /** `job`: the job at work. `status` is `success`, `failure` or `cancelled`, as on GitHub. */
 export const jobContext: Shape = membersOf(
-  "member",
+  "property",
   ["id", "status", "attempt"].map((name) => [name, leaf]),
 );
 
 /** `strategy`: the place of an instance among those of its matrix, in GitHub's words. */
 export const strategyContext: Shape = membersOf(
-  "member",
+  "property",
   ["fail-fast", "job-index", "job-total", "max-parallel"].map((name) => [name, leaf]),
 );
 
@@ -49,8 +49,8 @@ export function needsContext(job: string, jobs: readonly string[], needs: readon
     explain: (name) => {
       const id = jobs.find((other) => same(other, name));
       if (id === undefined) return undefined;
-      if (id === job) return `job "${job}" cannot refer to itself; its own steps are in steps`;
-      return `job "${id}" is not a direct need of "${job}"; add it to its needs`;
+      if (id === job) return `job "${job}" cannot refer to itself; use the steps context to refer to its steps`;
+      return `job "${job}" does not list job "${id}" in needs; add it there`;
     },
   };
 }
@@ -61,7 +61,7 @@ export const jobsContext = (jobs: readonly NeededJob[]): Members =>
     "job",
     jobs.map(({ id, outputs }) => [
       id,
-      membersOf("member", [
+      membersOf("property", [
         ["outputs", valuesOf("output", outputs)],
         ["result", leaf],
       ]),
@@ -69,7 +69,7 @@ export const jobsContext = (jobs: readonly NeededJob[]): Members =>
   );
 
 const stepContext = (outputs?: readonly string[]): Shape =>
-  membersOf("member", [
+  membersOf("property", [
     ["outputs", valuesOf("output", outputs)],
     ["outcome", leaf],
     ["conclusion", leaf],
@@ -97,7 +97,7 @@ export function stepsContext(steps: readonly KnownStep[]): (index: number) => Me
     names: () => steps.slice(0, index).map(({ name }) => name),
     explain: (name) => {
       const later = steps[indexOf(name) ?? -1];
-      return later && `step "${later.name}" has not run yet at this place`;
+      return later && `step "${later.name}" has not run yet at this point`;
     },
   });
 }

@@ -83,23 +83,23 @@ test.each(Object.entries(results))("%s", (text, want) => {
 });
 
 const failures: Record<string, RegExp> = {
-  "«case(steps.a.outputs.x, 'yes', 'no')»": /a condition of case is neither true nor false/,
+  "«case(steps.a.outputs.x, 'yes', 'no')»": /a condition in case\(\) must be true or false/,
   "«steps.a.outputs.nope»":
     /^\$\{\{ steps\.a\.outputs\.nope \}\} at 1:1: steps\.a\.outputs has no "nope"; it has x, json, empty, key, Case and case$/,
   "x\n  «contains('a', steps.a.outputs.nope)»": /at 2:3: steps\.a\.outputs has no "nope"/,
   "«steps.a.outputs.constructor»": /steps\.a\.outputs has no "constructor"/,
   "«steps.a.outputs.nope && 'x'»": /steps\.a\.outputs has no "nope"/,
   "«'x' == 'y' || steps.a.outputs.nope»": /steps\.a\.outputs has no "nope"/,
-  "«steps.a.outputs[1 == 1]»": /the key after steps\.a\.outputs is not a text/,
-  "«fromJSON(steps.a.outputs.json)»": /object or a list; write toJSON/,
-  "«fromJSON(steps.a.outputs.json).list»": /object or a list; write toJSON/,
-  "«fromJSON(steps.a.outputs.json).nope»": /there is no value; write \(\.\.\.\) \|\| 'default'/,
-  "«null»": /there is no value/,
-  "«fromJSON(steps.a.outputs.x)»": /fromJSON cannot read its argument: .*hello/,
-  "«fromJSON(steps.a.outputs.empty)»": /fromJSON has nothing to read/,
+  "«steps.a.outputs[1 == 1]»": /the key after steps\.a\.outputs is not a string/,
+  "«fromJSON(steps.a.outputs.json)»": /object or a list; wrap it in toJSON/,
+  "«fromJSON(steps.a.outputs.json).list»": /object or a list; wrap it in toJSON/,
+  "«fromJSON(steps.a.outputs.json).nope»": /the value is null; use \(\.\.\.\) \|\| 'default'/,
+  "«null»": /the value is null/,
+  "«fromJSON(steps.a.outputs.x)»": /fromJSON cannot parse its argument: .*hello/,
+  "«fromJSON(steps.a.outputs.empty)»": /the argument of fromJSON is empty/,
   "«format('{1}', 1)»": /references more arguments than were supplied/,
   "«format('{', 1)»": /format string is invalid/,
-  "«fromJSON(steps.a.outputs.x) || 'not caught'»": /fromJSON cannot read/,
+  "«fromJSON(steps.a.outputs.x) || 'not caught'»": /fromJSON cannot parse/,
 };
 
 test.each(Object.entries(failures))("fails: %s", (text, want) => {

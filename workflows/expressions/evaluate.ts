@@ -45,10 +45,11 @@ export function evaluateExpression(expression: Expression, values: ContextValues
   const failed = (error: unknown): Evaluated => ({ ok: false, message: faultAt(expression, text, error) });
   try {
     const result = new StrictEvaluator(expression, values).evaluate();
-    if (isStructured(result)) return failed("the value is an object or a list; write toJSON(...) around it");
+    if (isStructured(result)) return failed("the value is an object or a list; wrap it in toJSON(...)");
     // Only some combinations of a matrix have the member.
     if (result.kind === data.Kind.Null && isOfMatrix(expression)) return { ok: true, value: "" };
-    if (result.kind === data.Kind.Null) return failed("there is no value; write (...) || 'default' to allow that");
+    if (result.kind === data.Kind.Null)
+      return failed("the value is null; use (...) || 'default' to provide a fallback");
     const value = result.coerceString();
     if (value.length <= limits.valueLength) return { ok: true, value };
     return failed(`the value is longer than ${limits.valueLength} characters`);
@@ -132,7 +133,7 @@ class StrictEvaluator extends Evaluator {
 
   override visitContextAccess(node: ContextAccess): data.ExpressionData {
     const reference = this.#references.get(node);
-    if (reference === undefined) throw new Error(`${node.name.lexeme} has no value of its own`);
+    if (reference === undefined) throw new Error(`${node.name.lexeme} cannot be used as a value`);
     return this.valueAt(reference.path);
   }
 
@@ -177,7 +178,7 @@ class StrictEvaluator extends Evaluator {
       const [condition, value] = node.args.slice(index, index + 2);
       if (condition === undefined || value === undefined) break;
       const asked = this.eval(condition);
-      if (!(asked instanceof data.BooleanData)) throw new Error("a condition of case is neither true nor false");
+      if (!(asked instanceof data.BooleanData)) throw new Error("a condition in case() must be true or false");
       if (asked.value) return this.eval(value);
     }
     const last = node.args.at(-1);
@@ -211,7 +212,7 @@ class StrictEvaluator extends Evaluator {
     if (node.index instanceof Literal) return [];
     const key = this.eval(node.index);
     if (key.kind === data.Kind.String) return [key.coerceString()];
-    throw new Error(`the key after ${path.join(".")} is not a text`);
+    throw new Error(`the key after ${path.join(".")} is not a string`);
   }
 }
 

@@ -2,13 +2,13 @@ import { secretAdvice } from "./secrets.ts";
 
 /** Contexts and functions of GitHub Actions that are not here, with what to write instead. Names in lower case. */
 export const foreignNames: ReadonlyMap<string, string> = new Map([
-  ["github", "Use run.name, run.workflow or run.attempt, or hand the value over as an input."],
+  ["github", "Use run.name, run.workflow or run.attempt, or pass the value as an input."],
   ["secrets", secretAdvice],
-  ["vars", "Write the value into env of the Workflow, or hand it over as an input."],
+  ["vars", "Set the value in the Workflow's env, or pass it as an input."],
   [
     "runner",
-    "The script runs in a Pod of the Runtime: ask the program, e.g. `uname -m`; its directory for files is the working directory.",
+    "The script runs in a Runtime Pod. Get this information from a command such as `uname -m`, and keep files in the working directory.",
   ],
-  ["services", "Connect to the Service of what you run beside it."],
-  ["hashfiles", "Compute it in a step: `sha256sum FILES`, and hand it over as an output."],
+  ["services", "Deploy the service separately, and connect to its Kubernetes Service."],
+  ["hashfiles", "Compute the hash in a step with `sha256sum FILES`, and pass it on as an output."],
 ]);

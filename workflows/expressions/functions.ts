@@ -100,10 +100,10 @@ function estimate(name: string, args: readonly data.ExpressionData[]): number {
 /** As the engine's, but members named like those of every JavaScript object (`constructor`) are not lost. */
 function fromJSON(value: data.ExpressionData | undefined): data.ExpressionData {
   const text = value?.coerceString() ?? "";
-  if (text.trim() === "") throw new Error("fromJSON has nothing to read: its argument is empty");
+  if (text.trim() === "") throw new Error("the argument of fromJSON is empty");
   try {
     return toData(JSON.parse(text));
   } catch (error) {
-    throw new Error(`fromJSON cannot read its argument: ${errorMessage(error)}`);
+    throw new Error(`fromJSON cannot parse its argument: ${errorMessage(error)}`);
   }
 }

@@ -39,7 +39,12 @@ const maxKnownLength = 200;
 
 function parse(source: string, scope: Scope): ParseResult {
   if (source.trim() === "") {
-    return { ok: false, offset: 0, message: "the expression is empty", advice: "Write something between the braces." };
+    return {
+      ok: false,
+      offset: 0,
+      message: "the expression is empty",
+      advice: "Put an expression between the braces.",
+    };
   }
   if (source.length > limits.expressionLength) {
     return { ok: false, offset: 0, message: `the expression is longer than ${limits.expressionLength} characters` };
@@ -51,7 +56,7 @@ function parse(source: string, scope: Scope): ParseResult {
     return lexerError(error, source);
   }
   if (tokens.length > limits.expressionTokens) {
-    return { ok: false, offset: 0, message: `the expression has more than ${limits.expressionTokens} parts` };
+    return { ok: false, offset: 0, message: `the expression has more than ${limits.expressionTokens} tokens` };
   }
   placeTokens(tokens, source);
   const stranger = tokens.find(
@@ -80,15 +85,15 @@ const statusInfos = statusFunctions.map((name) => ({ name, minArgs: 0, maxArgs: 
 function strangerError({ lexeme, range }: Token, scope: Scope): ParseResult {
   const offset = range.start.column;
   if (isStatusFunction(lexeme)) {
-    const message = `${lexeme}() cannot be asked in ${scope.place}`;
-    return { ok: false, offset, message, advice: "Ask it in an if." };
+    const message = `${lexeme}() is not available in ${scope.place}`;
+    return { ok: false, offset, message, advice: "Use it only in an if condition." };
   }
   const names = scope.status ? [...functionNames, ...statusFunctions] : functionNames;
   return {
     ok: false,
     offset,
     message: `there is no function "${lexeme}"`,
-    advice: foreignNames.get(lexeme.toLowerCase()) ?? `Functions are ${listOf(names)}.`,
+    advice: foreignNames.get(lexeme.toLowerCase()) ?? `Available functions: ${listOf(names)}.`,
   };
 }
 
@@ -114,10 +119,15 @@ function lexerError(error: unknown, source: string): ParseResult {
     return { ok: false, offset, message: "the string is not closed", advice: "End it with a single quote." };
   }
   if (character === '"') {
-    return { ok: false, offset, message: "strings stand in single quotes here", advice: "Write 'text' instead." };
+    return {
+      ok: false,
+      offset,
+      message: "strings in expressions must use single quotes",
+      advice: "Use 'text' instead.",
+    };
   }
   const symbol = /^Unexpected symbol: '([^']*)'/.exec(text)?.[1] ?? character;
-  return { ok: false, offset, message: `"${symbol}" means nothing here` };
+  return { ok: false, offset, message: `"${symbol}" is not valid in an expression` };
 }
 
 function parserError(error: ExpressionError, source: string, contexts: readonly string[], scope: Scope): ParseResult {
@@ -128,17 +138,17 @@ function parserError(error: ExpressionError, source: string, contexts: readonly 
       ok: false,
       offset,
       message: contextNames.has(symbol.toLowerCase())
-        ? `"${symbol}" is not known in ${scope.place}`
-        : `there is no "${symbol}" here`,
+        ? `"${symbol}" is not available in ${scope.place}`
+        : `unknown name "${symbol}"`,
       advice:
-        foreignNames.get(symbol.toLowerCase()) ?? `Known here: ${listOf(contexts)}. Strings stand in single quotes.`,
+        foreignNames.get(symbol.toLowerCase()) ??
+        `Available names: ${listOf(contexts)}. If you meant a string, put it in single quotes.`,
     };
   }
   if (error.message.startsWith("Unexpected end") || symbol === "EOF" || symbol === "") {
-    return { ok: false, offset, message: "the expression ends too early" };
+    return { ok: false, offset, message: "unexpected end of expression" };
   }
-  if (error.message.startsWith("Unexpected symbol"))
-    return { ok: false, offset, message: `"${symbol}" cannot stand here` };
+  if (error.message.startsWith("Unexpected symbol")) return { ok: false, offset, message: `unexpected "${symbol}"` };
   const [what = error.message] = error.message.split(":");
   return { ok: false, offset, message: `${what.charAt(0).toLowerCase()}${what.slice(1)} (${symbol})` };
 }

@@ -27,7 +27,7 @@ export function located(
 ): FieldError {
   const { line, column } = positionAt(text, offset);
   const excerpt = excerptOf(text.split("\n")[line - 1] ?? "", column - 1);
-  const advice = problem.advice === undefined ? "Correct the text here:" : problem.advice;
+  const advice = problem.advice === undefined ? "Fix the error at this position:" : problem.advice;
   return invalid(path, `${line}:${column}: ${problem.message}`, `${advice}\n${excerpt}`);
 }
 

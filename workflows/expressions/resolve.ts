@@ -104,7 +104,7 @@ function follow(
 ): { node: Expr; reference: Reference } | ResolveError {
   const found = [...scope.contexts].find(([name]) => same(name, root.name.lexeme));
   if (found === undefined) {
-    return { offset: root.name.range.start.column, message: `there is no "${root.name.lexeme}" here` };
+    return { offset: root.name.range.start.column, message: `unknown name "${root.name.lexeme}"` };
   }
   const path = [found[0]];
   let shape: Shape = found[1];
@@ -112,17 +112,17 @@ function follow(
   let text = path[0];
   for (const [index, link] of links.entries()) {
     if (shape.kind === "values") return lastLink(links, index, shape, path, text);
-    if (shape.kind === "leaf") return { offset: link.offset, message: `"${text}" is a text and has no members` };
+    if (shape.kind === "leaf") return { offset: link.offset, message: `"${text}" is a string and has no properties` };
     if (link.star && !whole) {
-      const message = `"${text}.*" is a list, which has no text of its own`;
-      return { offset: link.offset, message, advice: "Hand it to contains, join or toJSON." };
+      const message = `"${text}.*" is a list and cannot be used as a string`;
+      return { offset: link.offset, message, advice: "Pass it to contains, join or toJSON." };
     }
     if (link.star) return allMembers(links, index, shape, node, path);
     if (link.name === undefined) {
       return {
         offset: link.offset,
-        message: `the ${shape.noun} after "${text}" must be written out`,
-        advice: `Known here: ${listOf(shape.names())}.`,
+        message: `the ${shape.noun} after "${text}" must be a literal name`,
+        advice: `Available names: ${listOf(shape.names())}.`,
       };
     }
     const { name }: Link = link;
@@ -131,7 +131,7 @@ function follow(
       return {
         offset: link.offset,
         message: shape.explain?.(name) ?? `there is no ${shape.noun} "${name}" in ${text}`,
-        advice: `Known here: ${listOf(shape.names())}.`,
+        advice: `Available names: ${listOf(shape.names())}.`,
       };
     }
     path.push(member.name);
@@ -143,8 +143,8 @@ function follow(
   const [example = "NAME"] = shape.kind === "members" ? shape.names() : [];
   return {
     offset: offsetOf(node),
-    message: `"${text}" has no value of its own`,
-    advice: `Go on to a value, for example ${text}.${example}, or write toJSON(${text}).`,
+    message: `"${text}" is an object and cannot be used as a string`,
+    advice: `Select a property, for example ${text}.${example}, or use toJSON(${text}).`,
   };
 }
 
@@ -164,7 +164,7 @@ function allMembers(
   return {
     offset: next.offset,
     message: `there is no ${inner.noun} "${next.name}" in ${path.join(".")}.*`,
-    advice: `Known here: ${listOf(inner.names())}.`,
+    advice: `Available names: ${listOf(inner.names())}.`,
   };
 }
 
@@ -178,19 +178,19 @@ function lastLink(
 ): { node: Expr; reference: Reference } | ResolveError {
   const link = links[index];
   const next = links[index + 1];
-  if (link === undefined) throw new Error("the link exists: the caller found it");
+  if (link === undefined) throw new Error("internal error: the reference has no property at this index");
   if (link.star) {
     return {
       offset: link.offset,
       message: `"*" cannot follow "${text}"`,
-      advice: `Write one ${shape.noun}, or toJSON(${text}) for all.`,
+      advice: `Select one ${shape.noun}, or use toJSON(${text}) to get all of them.`,
     };
   }
   if (next !== undefined && shape.deep !== true) {
     return {
       offset: next.offset,
-      message: `an ${shape.noun} is a text and has no members`,
-      advice: "If it is JSON, write fromJSON(...) around it and go on from there.",
+      message: `each ${shape.noun} is a string and has no properties`,
+      advice: "If the string contains JSON, parse it with fromJSON(...) first.",
     };
   }
   const { name } = link;
@@ -201,7 +201,7 @@ function lastLink(
   return {
     offset: link.offset,
     message: `there is no ${shape.noun} "${name}" in ${text}`,
-    advice: quotesAdvice(name, shape.keys) ?? `Declared there: ${listOf(shape.keys)}.`,
+    advice: quotesAdvice(name, shape.keys) ?? `Declared names: ${listOf(shape.keys)}.`,
   };
 }
 

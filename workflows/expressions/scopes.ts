@@ -34,9 +34,9 @@ const scope = (place: string, contexts: Readonly<Record<string, Shape | undefine
 export function workflowScopes(inputs: readonly string[], jobs: readonly NeededJob[]) {
   const known = { inputs: inputsContext(inputs), run: runContext };
   return {
-    env: scope("the env of a workflow", known),
-    head: scope("run-name and concurrency of a workflow", known),
-    outputs: scope("the outputs of a workflow", { ...known, jobs: jobsContext(jobs) }),
+    env: scope("a workflow's env", known),
+    head: scope("a workflow's run-name or concurrency", known),
+    outputs: scope("a workflow's outputs", { ...known, jobs: jobsContext(jobs) }),
   };
 }
 
@@ -82,11 +82,11 @@ export function jobScopes(options: JobScopeOptions): JobScopes {
     matrix === undefined ? first : { ...first, matrix: matrixContext(matrix.keys), strategy: strategyContext };
   const stepsAt = stepsContext(options.steps);
   return {
-    condition: scope("the if of a job", first, true),
-    strategy: scope("the strategy of a job", first),
-    head: scope("this field of a job", instance),
+    condition: scope("a job's if condition", first, true),
+    strategy: scope("a job's strategy", first),
+    head: scope("this job field", instance),
     step: stepScopes({ ...instance, job: jobContext }, options.variables, stepsAt),
-    outputs: scope("the outputs of a job", {
+    outputs: scope("a job's outputs", {
       ...instance,
       job: jobContext,
       env: envContext(options.variables),
@@ -100,9 +100,9 @@ export function actionScopes(inputs: readonly string[], steps: readonly KnownSte
   const known = { inputs: inputsContext(inputs), run: runContext, job: jobContext };
   const stepsAt = stepsContext(steps);
   return {
-    env: scope("the env of an Action", known),
+    env: scope("an Action's env", known),
     step: stepScopes(known, variables, stepsAt),
-    outputs: scope("the outputs of an Action", {
+    outputs: scope("an Action's outputs", {
       ...known,
       env: envContext(variables),
       steps: stepsAt(steps.length),
@@ -121,10 +121,10 @@ function stepScopes(
     const before = () => ({ ...known, env: outer, steps: stepsAt(index) });
     return {
       get condition() {
-        return scope("the if of a step", before(), true);
+        return scope("a step's if condition", before(), true);
       },
       get env() {
-        return scope("the env of a step", before());
+        return scope("a step's env", before());
       },
       get rest() {
         const env = own.length === 0 ? outer : envContext([...new Set([...variables, ...own])]);

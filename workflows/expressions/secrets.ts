@@ -10,7 +10,7 @@ export class SecretReference {
 }
 
 export const secretAdvice =
-  "A Secret is handed over whole: write ${{ secrets.NAME }} in a script, or as all of a variable in env.";
+  "Pass the secret unchanged: use ${{ secrets.NAME }} in a script, or as the entire value of a variable in env.";
 
 /** An expression has tried to compute with one. */
 export class SecretInExpression extends Error {

@@ -85,10 +85,10 @@ test.each([
 });
 
 test.each([
-  ["${{ inputs.value }} build", "a value cannot be the command"],
+  ["${{ inputs.value }} build", "an expression cannot be used as a command name"],
   ["bash <<'EOF'\n${{ inputs.value }}\nEOF", "bash would run the value as code"],
-  ["${{ steps.find.outputs.other }} build", "a value cannot be the command"],
-  ["'${{ github.workspace }}/make'", "a value cannot be the command"],
+  ["${{ steps.find.outputs.other }} build", "an expression cannot be used as a command name"],
+  ["'${{ github.workspace }}/make'", "an expression cannot be used as a command name"],
   ["eval ${{ inputs.value }}", "eval would run the value as code"],
 ])("and is refused where it would be code: %j", (run, message) => {
   expect(translated(run).said).toEqual([`error jobs.a.steps[1]: ${message}`]);

@@ -11,10 +11,10 @@ import type { JobCompileContext, JobKind } from "./kind.ts";
 /** A job with `uses`: a Workflow, which becomes a child WorkflowRun. */
 export const callJob: JobKind<WorkflowWork> = {
   foreign: {
-    "runs-on": "Leave it out: the jobs of the Workflow say where they run.",
-    env: "Hand values over with `with`; the Workflow has an env of its own.",
-    outputs: "Leave it out: the job has the outputs of the Workflow.",
-    timeout: "Write timeout at the jobs and steps of the Workflow.",
+    "runs-on": "Remove it. Each job in the called Workflow sets its own runs-on.",
+    env: "Pass values in `with`. The called Workflow has its own env.",
+    outputs: "Remove it. The job gets its outputs from the called Workflow.",
+    timeout: "Set timeout on the jobs or steps of the called Workflow.",
   },
   inheritsEnv: false,
   compile,

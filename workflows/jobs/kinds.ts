@@ -28,11 +28,10 @@ const nothing: StepsWork = { kind: "steps", runsOn: { text: "", expressions: [] 
 export function* compileJobWork(spec: PlainJob, around: JobCompileContext): Work<CompiledWork<JobWork>> {
   const { id, path } = around;
   const [field, ...more] = fields.filter((key) => spec[key] !== undefined);
-  const advice = "Write exactly one of steps and uses.";
+  const advice = "Specify exactly one of steps and uses.";
   if (field === undefined)
     return { work: nothing, errors: [required(under(path, "steps"), `job "${id}" has no steps`, advice)] };
-  if (more.length > 0)
-    return { work: nothing, errors: [invalid(path, `job "${id}" has steps and uses at once`, advice)] };
+  if (more.length > 0) return { work: nothing, errors: [invalid(path, `job "${id}" has both steps and uses`, advice)] };
   const kind: JobKind<JobWork> = byField[field];
   const { work, errors } = yield* kind.compile(spec, around);
   return { work, errors: [...foreignErrors(spec, kind.foreign, `a job with ${field}`, path), ...errors] };

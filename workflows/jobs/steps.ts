@@ -12,7 +12,7 @@ import type { JobCompileContext, JobKind } from "./kind.ts";
 
 /** A job with `steps`: a chain of them on one Runtime. */
 export const stepsJob: JobKind<StepsWork> = {
-  foreign: { with: "Set variables with env; with hands values to a Workflow." },
+  foreign: { with: "Use env to set variables. The with field only passes inputs to a called Workflow." },
   inheritsEnv: true,
   compile,
   templates: ({ runsOn }) => [runsOn],
@@ -26,13 +26,13 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
   const at = under(path, isImage ? "container" : "runs-on");
   const name = job["runs-on"] && runtimeFor(job["runs-on"], isImage);
   if (name === undefined) {
-    errors.push(required(at, `job "${id}" names no Runtime`, "Write runs-on with the name of a Runtime."));
+    errors.push(required(at, `job "${id}" does not specify a Runtime`, "Set runs-on to the name of a Runtime."));
   }
   const { template: runsOn, errors: faults } = compileTemplate(name ?? "", scopes.head, at);
   errors.push(...faults);
   if (name !== undefined && runsOn.expressions.length === 0 && faults.length === 0) {
     const known = runtimeName(runsOn, {});
-    if (!known.ok) errors.push(invalid(at, known.message, "Write the name of a Runtime."));
+    if (!known.ok) errors.push(invalid(at, known.message, "Use the name of a Runtime."));
   }
   const runtime = name === undefined || runsOn.expressions.length > 0 ? undefined : where.languageOf?.(name);
   const { steps, errors: stepErrors } = yield* compileSteps(specs, { path, runtime, scopes: scopes.step, uses });

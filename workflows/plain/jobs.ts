@@ -14,11 +14,11 @@ const env = Type.Optional(Type.Record(Type.String(), Type.Unknown()));
 const image = Type.String({ minLength: 1, maxLength: 1024 });
 const Needs = Type.Array(Type.String({ maxLength: 63 }), {
   maxItems: 64,
-  description: "the id of a job, or a list of them",
+  description: "a job ID, or a list of job IDs",
 });
 const Container = Type.Object(
   { image, env },
-  closed("an image, or image and env; the rest is said by the template of the Runtime"),
+  closed("an image name, or a map with image and env. Configure everything else in the Runtime's Pod template"),
 );
 const Service = Type.Object(
   {
@@ -27,7 +27,7 @@ const Service = Type.Object(
     ports: Type.Optional(Type.Array(Type.Union([Type.String(), Type.Integer()]))),
     options: Type.Optional(Type.String()),
   },
-  closed("image, and perhaps env, ports and options"),
+  closed("a map with image and, optionally, env, ports and options"),
 );
 
 /** The jobs of a workflow in their plain form; what is wrong with another one is added to `errors`. @param path of the jobs */
@@ -53,7 +53,9 @@ function plainJob({ steps, needs: written = [], ...job }: JobSpec, around: Norma
   const head = { ...job, needs, ...plainTimeout(job, around) };
   if (steps === undefined) {
     for (const key of (["container", "services", "defaults"] as const).filter((each) => each in job)) {
-      errors.push(forbidden(at(key).path, `a job with uses has no ${key}`, "Write it at the jobs of the Workflow."));
+      errors.push(
+        forbidden(at(key).path, `a job with uses cannot have ${key}`, "Set it on the jobs of the called Workflow."),
+      );
     }
     return head;
   }

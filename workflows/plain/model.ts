@@ -29,7 +29,7 @@ export function hasForm<Form extends TSchema>(
     .split("/")
     .slice(1)
     .map((part) => (/^\d+$/.test(part) ? Number(part) : part));
-  errors.push(invalid(under(path, ...below), wrong.message.toLowerCase(), `Write ${form.description}.`));
+  errors.push(invalid(under(path, ...below), wrong.message.toLowerCase(), `Specify ${form.description}.`));
   return false;
 }
 

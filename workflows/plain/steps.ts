@@ -42,7 +42,13 @@ export function plainTimeout(spec: Pick<StepSpec, "timeout" | "timeout-minutes">
   const written = spec["timeout-minutes"];
   if (written === undefined) return {};
   if (spec.timeout !== undefined)
-    errors.push(forbidden(under(path, "timeout-minutes"), "there is a timeout already", "Write one of them."));
+    errors.push(
+      forbidden(
+        under(path, "timeout-minutes"),
+        "timeout and timeout-minutes cannot both be set",
+        "Remove one of them.",
+      ),
+    );
   return { timeout: minutes(written) ?? "0s" };
 }
 
@@ -54,7 +60,7 @@ function asScripts(step: PlainStep, { path, errors, job }: NormalizeContext): [P
   const at = under(path, ...step.origin, "with");
   const given = Object.fromEntries(membersOf(inputs).map(([name, value]) => [name, String(value ?? "")]));
   for (const name of ignoredInputs(uses, given))
-    errors.push(forbidden(under(at, name), `${uses} has no such input here`, "Leave it out."));
+    errors.push(forbidden(under(at, name), `${uses} does not support this input in kruntimes`, "Remove it."));
   const { run, env, after, downloads } = action(given, step.name);
   const taken = downloads ? job.uploads.taken(job.id, given, (...fault) => errors.push(invalid(at, ...fault))) : [];
   const artifacts = [...(step.artifacts ?? []), ...taken];

@@ -48,7 +48,7 @@ const On = optional(
     workflow_dispatch: optional({ inputs }),
     workflow_call: optional({ inputs, outputs }),
   },
-  "schedule, workflow_dispatch or workflow_call, as in the guide of workflows; for any other event create a WorkflowRun",
+  "schedule, workflow_dispatch or workflow_call, as described in the workflows guide. For any other event, create a WorkflowRun",
 );
 
 type Spec = Pick<WorkflowSpec, "on" | "true" | "inputs" | "outputs">;
@@ -58,7 +58,13 @@ export function plainTriggers(spec: Spec, path = "spec", errors: FieldError[] = 
   const written = spec.on ?? spec.true;
   const at = under(path, "on");
   if (spec.on !== undefined && spec.true !== undefined)
-    errors.push(duplicate(at, "it stands there as true, too", "Take that key away."));
+    errors.push(
+      duplicate(
+        at,
+        "the workflow has both on and true, which is how YAML reads an unquoted on",
+        "Remove the key true.",
+      ),
+    );
   const events = isMap(written) ? membersOf(written) : listed(written).map((event) => [event, null] as const);
   const map = Object.fromEntries(events.map(([event, value]) => [event, value ?? {}]));
   const on: Static<typeof On> = hasForm(On, map, { path: at, errors }) ? map : {};

@@ -75,6 +75,6 @@ test("a program that nobody knows takes no expressions", () => {
 
 test("a script that grows over the limit of a Run is refused", () => {
   expect(sourceOf(`${"#".repeat(262_130)}\n@`, "node")).toMatch(
-    /refused: the script has \d+ characters with its variables/,
+    /refused: the script has \d+ characters including its variables/,
   );
 });

@@ -76,17 +76,17 @@ export function compileScript(
   const begin = `${arrays.join("")}set ${shell === "bash" ? "-eo pipefail" : "-e"}; `;
   const source = language === "bash" || language === "sh" ? beginWith(replaced.source, begin) : replaced.source;
   if (source.length > maxSource) {
-    const message = `the script has ${source.length} characters with its variables, more than ${maxSource}`;
-    const advice = "Move a part of it into a file, for example into a Git repository that the step checks out.";
+    const message = `the script has ${source.length} characters including its variables, but the limit is ${maxSource}`;
+    const advice = "Move part of the script to a file, for example in a Git repository that the step checks out.";
     return { ok: false, errors: [tooLong(path, message, advice)] };
   }
   return { ok: true, script: { source, variables: replaced.variables, text } };
 }
 
 const unknown = {
-  message: "expressions cannot be used in this script: nobody knows how the program of the Runtime reads it",
+  message: "expressions cannot be used in this script, because its language is unknown",
   advice:
-    "Begin the script with #!/bin/bash, #!/usr/bin/env python3 or the like, or use a Runtime with an interpreter.",
+    "Start the script with a line such as #!/bin/bash or #!/usr/bin/env python3, or use a Runtime with an interpreter.",
 };
 
 function replace(template: Template, language: Language, path: string, taken: Iterable<string>) {
@@ -110,8 +110,8 @@ function replace(template: Template, language: Language, path: string, taken: It
 function misplacedWords(expression: Expression, placement: Placement | undefined): Refusal | undefined {
   if (placement === places.unquoted || !isWords(expression)) return undefined;
   return {
-    message: "several words cannot stand inside quotes, nor outside of a shell script",
-    advice: "Take the quotes away, or leave words() out: then the value is one word.",
+    message: "words() can only be used in a shell script, outside quotes",
+    advice: "Remove the quotes, or remove words() to pass the value as a single word.",
   };
 }
 
@@ -144,7 +144,8 @@ function substitute(
       variables.push({ name, expression, ...(isWords(expression) && { words: form }) });
     }
     const placement = placements[index];
-    if (placement === undefined || "message" in placement) throw new Error("errors were returned before");
+    if (placement === undefined || "message" in placement)
+      throw new Error("internal error: an expression has no valid placement");
     const words = language === "bash" ? `"\${${name}_W[@]}"` : `\${${name}}`;
     source += text.slice(from, expression.start) + (isWords(expression) ? words : placement.write(name));
     from = expression.end;

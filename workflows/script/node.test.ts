@@ -32,11 +32,11 @@ test.each(Object.entries(places))("Node: %s", (_, { script, want }) =>
 );
 
 const refused: Record<string, { script: string; want: RegExp }> = {
-  "in a string": { script: `console.log("v@")`, want: /inside a JavaScript string in quotes/ },
-  "in a string with single quotes": { script: `console.log('v@')`, want: /inside a JavaScript string in quotes/ },
-  "in a string inside a template": { script: "console.log(`${'@'}`)", want: /inside a JavaScript string in quotes/ },
+  "in a string": { script: `console.log("v@")`, want: /inside a quoted JavaScript string/ },
+  "in a string with single quotes": { script: `console.log('v@')`, want: /inside a quoted JavaScript string/ },
+  "in a string inside a template": { script: "console.log(`${'@'}`)", want: /inside a quoted JavaScript string/ },
   "in a regular expression": { script: `x.replace(/a[/]@/g, "")`, want: /inside a regular expression/ },
-  "behind a backslash in a template": { script: "console.log(`\\@`)", want: /a backslash stands directly before/ },
+  "behind a backslash in a template": { script: "console.log(`\\@`)", want: /preceded by a backslash/ },
   "behind a string that is not closed": { script: `f(@)\nx = 'a`, want: /^2:5: this string is not closed/ },
   "behind a template that is not closed": { script: "f(@)\nx = `a", want: /^2:5: this template is not closed/ },
   "behind a brace in a template that is not closed": {

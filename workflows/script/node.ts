@@ -5,16 +5,17 @@ const inCode: Placement = { write: (name) => `process.env["${name}"]` };
 const inTemplate: Placement = { write: (name) => `\${process.env["${name}"]}` };
 
 const inString: Refusal = {
-  message: "an expression cannot stand inside a JavaScript string in quotes",
-  advice: "Leave the quotes away: the value is a string already. Join it with other text in a template: `text ...`.",
+  message: "an expression cannot appear inside a quoted JavaScript string",
+  advice:
+    "Remove the quotes, because the value is already a string. To combine it with other text, use a template literal: `text ...`.",
 };
 const inRegExp: Refusal = {
-  message: "an expression cannot stand inside a regular expression",
-  advice: "Use new RegExp(...), and take care that the value is one.",
+  message: "an expression cannot appear inside a regular expression",
+  advice: "Use new RegExp(...), and make sure that the value is a valid pattern.",
 };
 const afterBackslash: Refusal = {
-  message: "a backslash stands directly before the expression",
-  advice: "Write two backslashes for one.",
+  message: "the expression is preceded by a backslash",
+  advice: "Use two backslashes for a literal backslash.",
 };
 
 /** Words after which a slash begins a regular expression. */
@@ -40,7 +41,7 @@ class NodeReader extends Cursor {
     for (let depth = 0; ; ) {
       if (this.done) {
         if (opened === undefined) return;
-        throw new LostTrack(opened, "this brace is not closed", "Correct the script there.");
+        throw new LostTrack(opened, "this brace is not closed", "Fix the syntax at this position.");
       }
       if (opened !== undefined && this.char === "}" && depth === 0) {
         this.at++;
@@ -81,7 +82,7 @@ class NodeReader extends Cursor {
     const start = this.at++;
     while (this.char !== quote) {
       if (this.done || this.char === "\n") {
-        throw new LostTrack(start, "this string is not closed", "Correct the script there.");
+        throw new LostTrack(start, "this string is not closed", "Fix the syntax at this position.");
       }
       if (this.spanAt()) this.place(inString);
       else if (this.char === "\\" && !this.spanAt(this.at + 1)) this.at += 2;
@@ -94,7 +95,7 @@ class NodeReader extends Cursor {
   #readTemplate(): void {
     const start = this.at++;
     while (this.char !== "`") {
-      if (this.done) throw new LostTrack(start, "this template is not closed", "Correct the script there.");
+      if (this.done) throw new LostTrack(start, "this template is not closed", "Fix the syntax at this position.");
       if (this.spanAt()) this.place(inTemplate);
       else if (this.char === "\\") {
         if (this.spanAt(this.at + 1)) {
@@ -121,7 +122,7 @@ class NodeReader extends Cursor {
     const start = this.at++;
     for (let inClass = false; inClass || this.char !== "/"; ) {
       if (this.done || this.char === "\n") {
-        throw new LostTrack(start, "this regular expression is not closed", "Correct the script there.");
+        throw new LostTrack(start, "this regular expression is not closed", "Fix the syntax at this position.");
       }
       if (this.spanAt()) {
         this.place(inRegExp);

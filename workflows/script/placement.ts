@@ -72,7 +72,11 @@ export class Cursor {
   place(placement: Placement): void {
     const span = this.#spans[this.placements.length];
     if (span?.start !== this.at)
-      throw new LostTrack(this.at, "an expression was overlooked", "Report this script as a bug.");
+      throw new LostTrack(
+        this.at,
+        "internal error: the script parser skipped an expression",
+        "Report this script as a bug.",
+      );
     this.placements.push(placement);
     this.at = span.end;
   }
@@ -94,8 +98,8 @@ export function placed(cursor: Cursor, read: () => void): readonly Placement[] |
     if (cursor.complete) return cursor.placements;
     return new LostTrack(
       cursor.at,
-      "an expression stands at a place that cannot be understood",
-      "Move it to another place.",
+      "cannot determine how to quote an expression at this position",
+      "Move the expression elsewhere in the script.",
     );
   } catch (error) {
     if (error instanceof LostTrack) return error;

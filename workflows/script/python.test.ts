@@ -44,7 +44,7 @@ const refused: Record<string, string> = {
 };
 
 test.each(Object.entries(refused))("refused in Python: %s", (_, script) => {
-  expect(refusals("python", script)).toEqual([expect.stringMatching(/cannot stand inside a Python string/)]);
+  expect(refusals("python", script)).toEqual([expect.stringMatching(/cannot appear inside a Python string/)]);
 });
 
 test("a string that is not closed is pointed at", () => {

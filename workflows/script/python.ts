@@ -8,8 +8,9 @@ const inCode: Placement = { write: (name) => `__import__("os").environ["${name}"
 const inComment = inCode;
 
 const inString: Refusal = {
-  message: "an expression cannot stand inside a Python string",
-  advice: 'Leave the quotes away: the value is a string already. Join it with other text by +: "v" + EXPRESSION.',
+  message: "an expression cannot appear inside a Python string",
+  advice:
+    'Remove the quotes, because the value is already a string. To combine it with other text, use +: "v" + EXPRESSION.',
 };
 
 const stringStart = /[rRbBuUfFtT]{0,2}("""|'''|"|')/y;
@@ -53,7 +54,7 @@ class PythonReader extends Cursor {
     this.at += whole.length;
     while (!this.startsWith(quote)) {
       if (this.done || (quote.length === 1 && this.char === "\n")) {
-        throw new LostTrack(start, "this string is not closed", "Correct the script there.");
+        throw new LostTrack(start, "this string is not closed", "Fix the syntax at this position.");
       }
       if (this.spanAt()) this.place(inString);
       else if (this.char === "\\" && !this.spanAt(this.at + 1)) this.at += 2;
@@ -68,7 +69,7 @@ class PythonReader extends Cursor {
   #readField(start: number): void {
     this.at++;
     for (let depth = 1; depth > 0; ) {
-      if (this.done) throw new LostTrack(start, "this string is not closed", "Correct the script there.");
+      if (this.done) throw new LostTrack(start, "this string is not closed", "Fix the syntax at this position.");
       if (this.char === "{") depth++;
       else if (this.char === "}") depth--;
       if (/[{}]/.test(this.char) && !this.spanAt()) this.at++;

@@ -23,7 +23,7 @@ const assignment = /^[A-Za-z_][A-Za-z0-9_]*(\[[^\]]*\])?\+?=/;
 const openSubscript = /^[A-Za-z_][A-Za-z0-9_]*\[[^\]]*$/;
 
 const useVariable =
-  "Put it into a shell variable first (name=EXPRESSION on a line of its own) and check that before use.";
+  "Assign it to a shell variable first (name=EXPRESSION on a separate line), and validate the variable before you use it.";
 
 /** The simple command that is being read: knows which word would make code of a value. */
 export class ShellCommand {
@@ -68,7 +68,10 @@ export class ShellCommand {
     if (this.#target === "file") return undefined;
     if (this.#target === "text") return this.inputRefusal();
     if (openSubscript.test(word.text)) {
-      return { message: "the index of an array is calculated, and calculating can run commands", advice: useVariable };
+      return {
+        message: "the shell evaluates an array index as arithmetic, which can run commands",
+        advice: useVariable,
+      };
     }
     return this.#name === undefined ? startRefusal(word) : this.#argumentRefusal(this.#name, word);
   }
@@ -96,7 +99,7 @@ export class ShellCommand {
     const option = this.#args.find((each) => /^-[A-Za-z]*[in]/.test(each));
     if (option === undefined) return undefined;
     return {
-      message: `${name} ${option} would calculate the value, and calculating can run commands`,
+      message: `${name} ${option} would evaluate the value, which can run commands`,
       advice: useVariable,
     };
   }
@@ -104,8 +107,9 @@ export class ShellCommand {
 
 /** Of an expression with which a command begins. */
 export const asCommand: Refusal = {
-  message: "a value cannot be the command",
-  advice: "Write the command into the script, for example: if [ EXPRESSION = true ]. A value is one word, never code.",
+  message: "an expression cannot be used as a command name",
+  advice:
+    "Put the command in the script itself, for example: if [ EXPRESSION = true ]. The value of an expression is always a single word and never runs as code.",
 };
 
 const startRefusal = ({ text }: Word): Refusal | undefined => (text === "" ? asCommand : undefined);
@@ -113,13 +117,13 @@ const startRefusal = ({ text }: Word): Refusal | undefined => (text === "" ? asC
 function asCode(reader: string): Refusal {
   return {
     message: `${reader} would run the value as code`,
-    advice: "Hand it over as data: as an argument behind the program text, or in an environment variable.",
+    advice: "Pass the value as data: as an argument after the program text, or in an environment variable.",
   };
 }
 
 function asName(command: string): Refusal {
   return {
-    message: `${command} takes the value as the name of a variable, and such a name can run commands`,
-    advice: "Write the names of variables into the script.",
+    message: `${command} treats the value as a variable name, and a crafted name can run commands`,
+    advice: "Use a literal variable name.",
   };
 }

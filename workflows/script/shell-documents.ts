@@ -90,6 +90,6 @@ export abstract class ShellDocuments extends ShellWords {
       joined = !quoted && /(^|[^\\])(\\\\)*\\$/.test(raw) ? line.slice(0, -1) : "";
       lineStart = lineEnd + 1;
     }
-    return this.lost(`the here-document has no line ${delimiter}`, offset);
+    return this.lost(`the here-document is missing its closing line ${delimiter}`, offset);
   }
 }

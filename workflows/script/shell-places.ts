@@ -11,32 +11,35 @@ export const places = {
 /** Why an expression cannot stand at a place, whatever command it belongs to. */
 export const refusals = {
   arithmetic: {
-    message: "the shell calculates here, and calculating a value can run commands",
-    advice: "Put it into a shell variable first, check that it is a number, and calculate with the variable.",
+    message: "the shell evaluates this value as arithmetic, which can run commands",
+    advice: "Assign the value to a shell variable, check that it is a number, and then use the variable.",
   },
   calculatedTest: {
-    message: "[[ ]] with -eq, -ne, -lt, -le, -gt or -ge calculates, and calculating a value can run commands",
-    advice: "Use [ ] with the same operator: it takes only numbers.",
+    message: "[[ ]] evaluates the operands of -eq, -ne, -lt, -le, -gt and -ge as arithmetic, which can run commands",
+    advice: "Use [ ] with the same operator, because it only accepts numbers.",
   },
   parameter: {
-    message: "an expression cannot stand inside the braces of a shell variable",
-    advice: "Put it into a shell variable first and use that variable.",
+    message: "an expression cannot appear inside the braces of a shell variable",
+    advice: "Assign the value to a shell variable first, and use that variable.",
   },
   backticks: {
-    message: "an expression cannot stand inside backticks",
-    advice: "Write $(command) instead of `command`.",
+    message: "an expression cannot appear inside backticks",
+    advice: "Use $(command) instead of `command`.",
   },
   quotedDocument: {
-    message: "nothing is filled in inside a here-document whose delimiter is quoted",
-    advice: "Take the quotes of the delimiter away and put a backslash before each $ that is to stay.",
+    message: "expressions are not expanded in a here-document whose delimiter is quoted",
+    advice: "Remove the quotes from the delimiter, and escape each literal $ with a backslash.",
   },
-  delimiter: { message: "the delimiter of a here-document is a fixed word", advice: "Write a word such as EOF." },
+  delimiter: {
+    message: "the delimiter of a here-document cannot contain an expression",
+    advice: "Use a literal word such as EOF.",
+  },
   backslash: {
-    message: "a backslash stands directly before the expression",
-    advice: "Write two backslashes for one, or leave it out: a value needs no protection.",
+    message: "the expression is preceded by a backslash",
+    advice: "Use two backslashes for a literal backslash, or remove it. The value does not need escaping.",
   },
   dollar: {
-    message: "a dollar sign stands directly before the expression",
-    advice: "Write \\$ for a dollar sign.",
+    message: "the expression is preceded by a dollar sign",
+    advice: "Use \\$ for a literal dollar sign.",
   },
 } as const satisfies Readonly<Record<string, Refusal>>;

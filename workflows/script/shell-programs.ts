@@ -42,7 +42,7 @@ export function runsNextWord(words: readonly string[]): string | undefined {
     const found = given.find((word) => flag.test(word));
     if (found !== undefined) return `${nameOf(words[at] ?? "")} ${found}`;
   }
-  return sshCommand(words) === undefined ? undefined : "the shell at the other end of ssh";
+  return sshCommand(words) === undefined ? undefined : "the remote shell of ssh";
 }
 
 /** What would run the standard input of a command as code, e.g. `bash` without a file; nothing when it is data. */
@@ -55,7 +55,7 @@ export function runsInput(words: readonly string[]): string | undefined {
     const behind = words.slice(at + 1);
     if (behind.every(isOption) || behind.includes("-") || behind.includes("-s")) return nameOf(words[at] ?? "");
   }
-  return sshCommand(words)?.length === 0 ? "the shell at the other end of ssh" : undefined;
+  return sshCommand(words)?.length === 0 ? "the remote shell of ssh" : undefined;
 }
 
 /** The words that ssh hands to the other machine; `undefined` when it is not ssh or the machine is not named yet. */

@@ -37,7 +37,8 @@ export class ShellReader extends ShellDocuments {
       else if (char === ")") {
         this.#finishWord(list);
         if (!list.closePattern()) {
-          if (opened === undefined || !list.complete) this.lost("this parenthesis closes nothing");
+          if (opened === undefined || !list.complete)
+            this.lost("this closing parenthesis has no matching opening parenthesis");
           this.at++;
           return;
         }
@@ -52,7 +53,7 @@ export class ShellReader extends ShellDocuments {
     list.endCommand();
     if (opened !== undefined) this.lost("this parenthesis is not closed", opened);
     const [open] = list.documents;
-    if (open !== undefined) this.lost(`the here-document has no line ${open.delimiter}`, open.offset);
+    if (open !== undefined) this.lost(`the here-document is missing its closing line ${open.delimiter}`, open.offset);
   }
 
   #finishWord(list: ShellList): void {
@@ -95,7 +96,7 @@ export class ShellReader extends ShellDocuments {
       // `name ()`: a function; its body is a command.
       this.at = this.text.indexOf(")", start) + 1;
       list.endCommand();
-    } else this.lost("a parenthesis cannot be understood here");
+    } else this.lost("unexpected parenthesis");
   }
 
   #readRedirection(list: ShellList): void {

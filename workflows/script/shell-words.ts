@@ -154,7 +154,7 @@ export abstract class ShellWords extends Cursor {
     const start = this.at;
     this.at += opening.length;
     for (let depth = 0; ; ) {
-      if (this.done) this.lost("this calculation is not closed", start);
+      if (this.done) this.lost("this arithmetic expression is not closed", start);
       if (this.spanAt()) this.place(refusals.arithmetic);
       else if (this.char === "(") {
         depth++;
@@ -166,8 +166,8 @@ export abstract class ShellWords extends Cursor {
         this.at += 2;
         return;
       } else if (this.char === ")") {
-        const advice = "Write a space between the two parentheses when commands are meant.";
-        throw new LostTrack(start, `${opening} can be a calculation or commands`, advice);
+        const advice = "If you meant a subshell, put a space between the two parentheses.";
+        throw new LostTrack(start, `${opening} is ambiguous: it can start arithmetic or a subshell`, advice);
       } else this.readPiece(ignoring(refusals.arithmetic));
     }
   }
@@ -177,7 +177,7 @@ export abstract class ShellWords extends Cursor {
     const start = this.at;
     this.at += 2;
     for (let depth = 1; depth > 0; ) {
-      if (this.done) this.lost("this calculation is not closed", start);
+      if (this.done) this.lost("this arithmetic expression is not closed", start);
       if (this.spanAt()) this.place(refusals.arithmetic);
       else if (this.char === "[" || this.char === "]") depth += this.text[this.at++] === "[" ? 1 : -1;
       else this.readPiece(ignoring(refusals.arithmetic));
@@ -214,7 +214,7 @@ export abstract class ShellWords extends Cursor {
   }
 
   protected lost(message: string, offset = this.at): never {
-    const advice = "Correct the script there; expressions can only be placed in a script that can be followed.";
+    const advice = "Fix the syntax at this position. A script that contains expressions must be parsable.";
     throw new LostTrack(offset, message, advice);
   }
 }

@@ -132,16 +132,16 @@ test("what these values do when they are pasted instead", () => {
   expect(harmful).toEqual([...hostileValues.slice(2, 6), hostileValues[8]]);
 });
 
-const calculated = /calculat/;
-const asName = /as the name of a variable/;
+const calculated = /evaluate.*, which can run commands/;
+const asName = /as a variable name/;
 const asCode = /would run the value as code/;
 
 /** Places at which a value would become code, or at which it could not be filled in. */
 const refused: Record<string, { script: string; want: RegExp }> = {
-  "as the command": { script: "@ --version", want: /a value cannot be the command/ },
-  "as the command, quoted": { script: 'if "@"; then true; fi', want: /a value cannot be the command/ },
-  "as the command behind a prefix": { script: "exec @", want: /a value cannot be the command/ },
-  "as the command behind an assignment": { script: "x=1 @", want: /a value cannot be the command/ },
+  "as the command": { script: "@ --version", want: /an expression cannot be used as a command name/ },
+  "as the command, quoted": { script: 'if "@"; then true; fi', want: /an expression cannot be used as a command name/ },
+  "as the command behind a prefix": { script: "exec @", want: /an expression cannot be used as a command name/ },
+  "as the command behind an assignment": { script: "x=1 @", want: /an expression cannot be used as a command name/ },
   "in eval": { script: `eval "echo @"`, want: asCode },
   "in eval behind a prefix": { script: `command eval 'echo @'`, want: asCode },
   "in let": { script: "let x=@", want: asCode },
@@ -189,12 +189,12 @@ const refused: Record<string, { script: string; want: RegExp }> = {
     want: /whose delimiter is quoted/,
   },
   "as the delimiter of a here-document": { script: "cat <<@\n@\n", want: /the delimiter of a here-document/ },
-  "behind a backslash": { script: "echo \\@", want: /a backslash stands directly before/ },
-  "behind a backslash in double quotes": { script: 'echo "\\@"', want: /a backslash stands directly before/ },
-  "behind a dollar sign": { script: 'echo "$@"', want: /a dollar sign stands directly before/ },
+  "behind a backslash": { script: "echo \\@", want: /preceded by a backslash/ },
+  "behind a backslash in double quotes": { script: 'echo "\\@"', want: /preceded by a backslash/ },
+  "behind a dollar sign": { script: 'echo "$@"', want: /preceded by a dollar sign/ },
   "behind a dollar sign in a here-document": {
     script: "cat <<EOF\n$@\nEOF\n",
-    want: /a dollar sign stands directly before/,
+    want: /preceded by a dollar sign/,
   },
 };
 
@@ -209,12 +209,18 @@ const notFollowed: Record<string, { script: string; want: RegExp }> = {
   "a backtick is not closed": { script: "echo @ `x", want: /this backtick is not closed/ },
   "a brace is not closed": { script: "echo @ ${x", want: /this brace is not closed/ },
   "a parenthesis is not closed": { script: "echo @ $(x", want: /this parenthesis is not closed/ },
-  "a parenthesis closes nothing": { script: "echo @ )", want: /this parenthesis closes nothing/ },
+  "a parenthesis closes nothing": {
+    script: "echo @ )",
+    want: /this closing parenthesis has no matching opening parenthesis/,
+  },
   "a test is not closed by brackets in quotes": { script: "[[ @ = ']]'", want: /this \[\[ is not closed/ },
   "a test is not closed": { script: "[[ @ = x", want: /this \[\[ is not closed/ },
-  "a calculation is not closed": { script: "echo @ $((1", want: /this calculation is not closed/ },
-  "a here-document has no end": { script: "cat <<EOF\n@\n", want: /^1:5: the here-document has no line EOF/ },
-  "calculation or commands": { script: "echo @ $((echo x); echo y)", want: /can be a calculation or commands/ },
+  "a calculation is not closed": { script: "echo @ $((1", want: /this arithmetic expression is not closed/ },
+  "a here-document has no end": {
+    script: "cat <<EOF\n@\n",
+    want: /^1:5: the here-document is missing its closing line EOF/,
+  },
+  "calculation or commands": { script: "echo @ $((echo x); echo y)", want: /can start arithmetic or a subshell/ },
   "a here-document around a substitution": {
     script: "cat <<EOF $(\ntrue)\nEOF\necho @",
     want: /in the middle of another command/,

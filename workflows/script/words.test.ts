@@ -39,23 +39,25 @@ test.each(Object.entries(cases))("%s", (_, [script, value, want]) => {
 });
 
 test.each(["*.py '*.js'", "*.py \\*.js"])("wildcards with and without quotes in one value are refused: %s", (value) => {
-  expect(printed("printf '<%s>' «»", value)).toContain("it has wildcards with and without quotes");
+  expect(printed("printf '<%s>' «»", value)).toContain("mixes quoted and unquoted wildcards");
 });
 
 test("what only a shell could fill in is refused, in the words of the value", () => {
   for (const value of ["$HOME/x", "$(reboot)", '"`reboot`"', "${x}"]) {
-    expect(printed("echo «»", value)).toMatch(/^`words\(steps\.a\.outputs\.v\)`: it has a \$ or a backtick/);
+    expect(printed("echo «»", value)).toMatch(
+      /^`words\(steps\.a\.outputs\.v\)`: the value contains a \$ or a backtick/,
+    );
   }
   expect(printed("printf '<%s>' «»", "'$HOME' 5$")).toBe("<$HOME><5$>");
 });
 
 test("several words do not stand in quotes", () => {
-  expect(printed('echo "«»"', "a b")).toMatch(/several words cannot stand inside quotes/);
+  expect(printed('echo "«»"', "a b")).toMatch(/only be used in a shell script, outside quotes/);
 });
 
 test("sh splits by itself, and says where it cannot", () => {
   expect(printed("printf '<%s>' «»", "a 'b' *.py", "sh")).toBe("<a><b><a.py><b.py>");
-  expect(printed("printf '<%s>' «»", "'a b'", "sh")).toMatch(/sh has no words with spaces/);
+  expect(printed("printf '<%s>' «»", "'a b'", "sh")).toMatch(/sh does not support words with spaces/);
 });
 
 test("elsewhere words is the text itself", () => {

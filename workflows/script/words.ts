@@ -26,14 +26,14 @@ export function encodeWords(text: string, form: WordsForm): Encoded {
   if (typeof found === "string") return { ok: false, message: found };
   const { words, hasWildcard, hasQuotedWildcard } = found;
   if (hasWildcard && hasQuotedWildcard) {
-    return { ok: false, message: "it has wildcards with and without quotes: hand them over as two values" };
+    return { ok: false, message: "the value mixes quoted and unquoted wildcards; pass them as two separate values" };
   }
   if (form === "array") {
     const mode = hasWildcard ? "glob" : "text";
     return { ok: true, value: [mode, ...words].map((word) => `${word}${end}`).join("") };
   }
   if (hasQuotedWildcard || words.some((word) => word === "" || /\s/.test(word))) {
-    return { ok: false, message: "sh has no words with spaces or quoted wildcards: write shell: bash" };
+    return { ok: false, message: "sh does not support words with spaces or quoted wildcards; set shell: bash" };
   }
   return { ok: true, value: words.join(" ") };
 }
@@ -49,7 +49,7 @@ function splitWords(text: string): Words | string {
   const words: string[] = [];
   let word: string | undefined;
   let [hasWildcard, hasQuotedWildcard] = [false, false];
-  if (text.includes(end)) return "it has a control character that no script takes";
+  if (text.includes(end)) return "the value contains a control character that cannot be passed to a script";
   for (let at = 0; at < text.length; at++) {
     const char = text.charAt(at);
     const close = char === "'" || char === '"' ? text.indexOf(char, at + 1) : -1;
@@ -79,4 +79,4 @@ function splitWords(text: string): Words | string {
 const wildcard = /[*?[]/;
 const expansion = /\$[A-Za-z_{(]|`/;
 const expands =
-  "it has a $ or a backtick that a shell would fill in, and a value is never code: write that part into the script";
+  "the value contains a $ or a backtick, but values are never expanded as shell code; move that part into the script";

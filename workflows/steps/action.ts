@@ -10,9 +10,9 @@ import type { CompiledWork, StepKind } from "./kind.ts";
 /** A step with `uses`: the steps of an Action. */
 export const actionStep: StepKind<ActionWork> = {
   foreign: {
-    "working-directory": "Write it at a step with run.",
-    shell: "The steps of the Action, or nobody, run a script here; leave it out.",
-    retry: "Write it at the job, or at the steps of the Action; a gate does not fail.",
+    "working-directory": "Set it on a run step.",
+    shell: "Remove it. Only a run step has a shell.",
+    retry: "Set retry on the job or on the steps of the Action.",
   },
   node: "Step",
   compile: (spec, { scopes, path, uses }) => compileUse(spec, spec.uses ?? "", scopes.rest, path, uses),

@@ -11,14 +11,14 @@ import type { CompiledWork, StepKind } from "./kind.ts";
 /** A step with `suspend`: it waits for a Resume. */
 export const gateStep: StepKind<GateWork> = {
   foreign: {
-    "working-directory": "Write it at a step with run.",
-    shell: "The steps of the Action, or nobody, run a script here; leave it out.",
-    with: "Set variables with env; with hands values to an Action.",
-    env: "Leave it out: a gate runs no program.",
-    artifacts: "Leave it out: a gate runs no program.",
-    timeout: "Write suspend.duration: the time after which the gate opens by itself.",
-    retry: "Write it at the job, or at the steps of the Action; a gate does not fail.",
-    "continue-on-error": "Leave it out: a gate does not fail.",
+    "working-directory": "Set it on a run step.",
+    shell: "Remove it. Only a run step has a shell.",
+    with: "Use env to set variables. The with field only passes inputs to an Action.",
+    env: "Remove it. A gate does not run a program.",
+    artifacts: "Remove it. A gate does not run a program.",
+    timeout: "Set suspend.duration to open the gate automatically after that time.",
+    retry: "Remove it, or set retry on the job. A gate does not fail.",
+    "continue-on-error": "Remove it. A gate does not fail.",
   },
   node: "Gate",
   compile: ({ suspend = {} }, { scopes, path }) => compileGate(suspend, scopes.rest, path),
@@ -36,15 +36,21 @@ function compileGate(spec: NonNullable<StepSpec["suspend"]>, scope: Scope, step:
     const at = under(path, "outputs", name);
     if (value?.includes("${{")) {
       errors.push(
-        invalid(under(at, "default"), "a default is a fixed text, not an expression", "Write the text itself."),
+        invalid(
+          under(at, "default"),
+          "a default must be a literal string, not an expression",
+          "Replace the expression with a string.",
+        ),
       );
     } else if (value !== undefined && options !== undefined && !options.includes(value)) {
       errors.push(
-        invalid(under(at, "default"), `"${value}" is none of the options`, `Choose one of ${listOf(options)}.`),
+        invalid(under(at, "default"), `"${value}" is not one of the options`, `Choose one of ${listOf(options)}.`),
       );
     }
     if (options?.length === 0)
-      errors.push(invalid(under(at, "options"), "there is no option", "List values, or leave it out."));
+      errors.push(
+        invalid(under(at, "options"), "the list of options is empty", "List at least one value, or remove options."),
+      );
   }
   const durationMs = parseDuration(spec.duration);
   const work: GateWork = {

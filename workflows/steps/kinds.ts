@@ -28,11 +28,11 @@ export function stepKind<W extends Work>(work: W): StepKind<W> {
 export function compileWork(spec: StepSpec, around: StepCompileContext): CompiledWork<Work> {
   const { path } = around;
   const [field, ...more] = fields.filter((key) => spec[key] !== undefined);
-  const advice = "Write exactly one of run, uses and suspend.";
+  const advice = "Specify exactly one of run, uses and suspend.";
   if (field === undefined)
     return { work: noScript, errors: [required(path, `step "${spec.name}" does nothing`, advice)] };
   if (more.length > 0) {
-    const message = `step "${spec.name}" has ${listOf([field, ...more])} at once`;
+    const message = `step "${spec.name}" cannot combine ${listOf([field, ...more])}`;
     return { work: noScript, errors: [invalid(path, message, advice)] };
   }
   const { foreign, compile } = byField[field];

@@ -13,7 +13,7 @@ export const shells = ["bash", "sh", "python", "node"] as const satisfies readon
 /** A step with `run`: a script, which becomes a child Run. */
 export const scriptStep: StepKind<ScriptWork> = {
   foreign: {
-    with: "Set variables with env; with hands values to an Action.",
+    with: "Use env to set variables. The with field only passes inputs to an Action.",
   },
   node: "Step",
   compile(spec, around) {
@@ -33,12 +33,12 @@ function compileRun({ run: text = "", shell }: StepSpec, around: StepCompileCont
   const known = shells.find((name) => name === shell);
   const errors: FieldError[] = [];
   if (shell !== undefined && known === undefined) {
-    const advice = `Write ${listOf(shells)}, or begin the script with a #! line for another program.`;
-    errors.push(invalid(under(step, "shell"), `there is no shell "${shell}"`, advice));
+    const advice = `Use one of ${listOf(shells)}, or start the script with a #! line to run another program.`;
+    errors.push(invalid(under(step, "shell"), `unknown shell "${shell}"`, advice));
   }
   if (shell !== undefined && text.startsWith("#!")) {
-    const advice = "Leave shell out, or the line.";
-    errors.push(invalid(under(step, "shell"), "the script names its program itself, in its first line", advice));
+    const advice = "Remove either shell or the #! line.";
+    errors.push(invalid(under(step, "shell"), "the script already selects its interpreter with a #! line", advice));
   }
   const shellPart = known === undefined ? {} : { shell: known };
   // Most scripts have no expression: then nobody needs to know what they may refer to.

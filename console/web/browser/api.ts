@@ -6,7 +6,7 @@ export class RefusedError extends Error {
   readonly refusal: Refusal;
 
   constructor(refusal: Refusal) {
-    super(refusal.message ?? `the answer was ${refusal.code}`);
+    super(refusal.message ?? `the request failed with status ${refusal.code}`);
     this.refusal = refusal;
   }
 }
@@ -49,7 +49,7 @@ function refusalIn(text: string, code: number): Refusal {
   try {
     return JSON.parse(text) as Refusal;
   } catch {
-    const message = `the console answered ${code}`;
+    const message = `the console returned status ${code}`;
     return { apiVersion: "v1", kind: "Status", metadata: {}, status: "Failure", code, message };
   }
 }

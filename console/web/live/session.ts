@@ -91,8 +91,8 @@ export async function logOut(): Promise<void> {
 /** Why a login at the identity provider came to nothing. */
 const ssoTroubles: Readonly<Record<string, string>> = {
   unavailable: "The identity provider cannot be reached. Try again, or log in with a token.",
-  late: "The login took too long, or was begun in another browser. Try again.",
-  refused: "The identity provider or the cluster has refused the login. The log of the console tells why.",
+  late: "The login took too long or was started in another browser. Try again.",
+  refused: "The identity provider or the cluster rejected the login. Check the console's log for the reason.",
   "not-stored": "Your browser could not store the login. Allow cookies for this site, or update the browser.",
   "too-large":
     "Your token is too large for the console. Ask your administrator to include fewer groups in it, or log in with the token of a ServiceAccount.",

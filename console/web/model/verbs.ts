@@ -10,21 +10,24 @@ export interface Verb {
   readonly ends?: true;
 }
 
-const suspend: Verb = { action: "Suspend", meaning: "What runs goes on; nothing new is started until you resume." };
-const resume: Verb = { action: "Resume", meaning: "The run goes on, and every gate that waits opens." };
+const suspend: Verb = {
+  action: "Suspend",
+  meaning: "Running steps continue, but no new steps start until you resume the run.",
+};
+const resume: Verb = { action: "Resume", meaning: "The run continues, and all waiting gates open." };
 const stop: Verb = {
   action: "Stop",
-  meaning: "What runs is ended, the rest is not started; jobs and steps that clean up still run.",
+  meaning: "Running steps are cancelled and the remaining steps do not start. Cleanup jobs and steps still run.",
   ends: true,
 };
 const terminate: Verb = {
   action: "Terminate",
-  meaning: "Everything is ended at once, and nothing cleans up.",
+  meaning: "All steps are cancelled immediately, and no cleanup jobs or steps run.",
   ends: true,
 };
 const retry: Verb = {
   action: "Retry",
-  meaning: "Jobs that failed, were ended or never ran get another attempt, and so does what waits for them.",
+  meaning: "Jobs that failed, were cancelled or never ran get another attempt, as do the jobs that depend on them.",
 };
 
 /** What can be done with a run now; the most likely first. */

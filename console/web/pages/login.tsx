@@ -64,7 +64,7 @@ export function Login() {
         </button>
       </form>
       <p>
-        You see and do here what the token may. For a ServiceAccount, make one with
+        The console uses the permissions of your token. To create a token for a ServiceAccount, run
         <code class="block">kubectl create token NAME --namespace NAMESPACE</code>
       </p>
     </main>

@@ -46,7 +46,7 @@ export function Runs({ namespace }: { readonly namespace?: string }) {
       ]}
       empty={
         <>
-          There is no Run here. <code>krt run -- echo hello</code> makes one.
+          No Runs found. Create one with <code>krt run -- echo hello</code>.
         </>
       }
     />

@@ -83,33 +83,33 @@ function Work({ namespace, name, slots }: RuntimePageProps & { readonly slots: n
         <Table
           columns={columns}
           rows={[...pods.objects.values()]}
-          empty={pods.synced ? "There is none." : "Loading…"}
+          empty={pods.synced ? "This Runtime has no Pods." : "Loading…"}
         />
       ) : (
         <Trouble error={pods.error} />
       )}
       {runs.error !== undefined && <Trouble error={runs.error} />}
-      <h2>On the Pods</h2>
+      <h2>Active Runs</h2>
       <Table
         columns={runColumns}
         rows={all.filter(({ status }) => status?.assignedPod !== undefined)}
-        empty={runs.synced ? "Nothing runs." : "Loading…"}
+        empty={runs.synced ? "No Runs are active." : "Loading…"}
       />
       <h2>Queue</h2>
-      <Table columns={queueColumns} rows={queue} empty={runs.synced ? "Nothing waits for a place." : "Loading…"} />
+      <Table columns={queueColumns} rows={queue} empty={runs.synced ? "No Runs are queued." : "Loading…"} />
     </>
   );
 }
 
 const queueColumns: readonly Column<Run>[] = [
   ...runColumns.slice(0, 2),
-  { title: "Why it waits", cell: ({ status }) => status?.message ?? status?.reason },
+  { title: "Reason for waiting", cell: ({ status }) => status?.message ?? status?.reason },
   ...runColumns.slice(-1),
 ];
 
 function stateOf({ metadata, status }: Pod): string {
-  if (metadata.deletionTimestamp !== undefined) return "Ends";
-  if (metadata.annotations?.[annotations.draining] !== undefined) return "Takes nothing new";
+  if (metadata.deletionTimestamp !== undefined) return "Terminating";
+  if (metadata.annotations?.[annotations.draining] !== undefined) return "Draining";
   const isReady = status?.conditions?.some(({ type, status: value }) => type === "Ready" && value === "True");
   return isReady ? "Ready" : (status?.phase ?? "Pending");
 }

@@ -31,7 +31,7 @@ export function Runtimes({ namespace }: { readonly namespace?: string }) {
       wordsOf={() => []}
       empty={
         <>
-          There is no Runtime here, so nothing can run. The chart <code>kruntimes-runtimes</code> makes some.
+          No Runtimes found, so nothing can run. Install the <code>kruntimes-runtimes</code> Helm chart to create some.
         </>
       }
     />

@@ -123,13 +123,13 @@ function Head({ run }: { readonly run: WorkflowRun }) {
           <span>
             started <Ago time={metadata.creationTimestamp} />
           </span>
-          <a href={withQuery(listPath(metadata.namespace, "runs"), { q: metadata.name })}>all its Runs</a>
+          <a href={withQuery(listPath(metadata.namespace, "runs"), { q: metadata.name })}>view all Runs</a>
           {actor !== undefined && <span>last action by {actor}</span>}
         </p>
       </div>
       <Actions run={run} />
       <Why of={status} />
-      {lack !== undefined && <p class="notice">Waits: {lack.message}</p>}
+      {lack !== undefined && <p class="notice">Waiting: {lack.message}</p>}
     </header>
   );
 }

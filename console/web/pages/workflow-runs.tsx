@@ -14,13 +14,13 @@ const columns: readonly Column<WorkflowRun>[] = [
     main: true,
     cell: ({ metadata: { namespace = "", name } }) => <a href={runPath(namespace, name)}>{name}</a>,
   },
-  { title: "Waits for", wide: true, cell: (run) => <Gates run={run} /> },
+  { title: "Waiting for", wide: true, cell: (run) => <Gates run={run} /> },
   {
     title: "Workflow",
     wide: true,
     cell: ({ metadata, spec: { workflowRef } }) =>
       workflowRef === undefined ? (
-        <span class="dim">its own jobs</span>
+        <span class="dim">inline jobs</span>
       ) : (
         <a href={objectPath("workflows", metadata.namespace, workflowRef.name)}>{workflowRef.name}</a>
       ),
@@ -63,7 +63,7 @@ export function WorkflowRuns({ namespace }: { readonly namespace?: string }) {
       ]}
       empty={
         <>
-          There is no run here. Start a <a href={listPath(namespace, "workflows")}>Workflow</a>, or write{" "}
+          No workflow runs found. Start a <a href={listPath(namespace, "workflows")}>Workflow</a>, or run{" "}
           <code>krt workflow run -f FILE</code>.
         </>
       }

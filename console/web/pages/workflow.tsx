@@ -25,7 +25,7 @@ export function WorkflowPage({ namespace, name }: WorkflowPageProps) {
           <h1>{name}</h1>
           <p class="facts">
             <span>{Object.keys(spec.jobs).join(", ")}</span>
-            <a href={withQuery(listPath(namespace, "workflowruns"), { q: name })}>Its runs</a>
+            <a href={withQuery(listPath(namespace, "workflowruns"), { q: name })}>View runs</a>
           </p>
           <Start key={metadata.uid} namespace={namespace} name={name} inputs={plainTriggers(spec).inputs} />
           <Behind
@@ -67,7 +67,7 @@ function Start({ namespace, name, inputs = {} }: WorkflowPageProps & { readonly 
       setState({ busy: false, error: errorMessage(error) });
     }
   };
-  if (!start) return <p class="dim">You may not create WorkflowRuns in {namespace}.</p>;
+  if (!start) return <p class="dim">You do not have permission to create WorkflowRuns in {namespace}.</p>;
   return (
     <form class="card fields start" onSubmit={submit} aria-label={`Start ${name}`}>
       {Object.entries(inputs).map(([input, spec]) => (

@@ -25,7 +25,7 @@ export function Workflows({ namespace }: { readonly namespace?: string }) {
       wordsOf={() => []}
       empty={
         <>
-          There is no Workflow here. <code>kubectl apply -f FILE</code> makes one.
+          No Workflows found. Create one with <code>kubectl apply -f FILE</code>.
         </>
       }
     />

@@ -38,7 +38,7 @@ export function WorkspacePage({ namespace, name }: WorkspacePageProps) {
               )}
             </p>
             <Why of={status} />
-            <h2>Runs that use it</h2>
+            <h2>Runs that use this workspace</h2>
             <Holders namespace={namespace} name={name} runtime={spec.runtime} />
             <Behind
               resource="persistentworkspaces"
@@ -68,5 +68,5 @@ function Holders({ namespace, name, runtime }: WorkspacePageProps & { readonly r
   });
   if (error !== undefined) return <Trouble error={error} />;
   const rows = [...objects.values()].filter(({ spec }) => spec.workspace?.name === name);
-  return <Table columns={runColumns} rows={rows} empty={synced ? "No Run refers to it." : "Loading…"} />;
+  return <Table columns={runColumns} rows={rows} empty={synced ? "No Runs use this workspace." : "Loading…"} />;
 }

@@ -15,7 +15,7 @@ const columns: readonly Column<PersistentWorkspace>[] = [
       <a href={objectPath("persistentworkspaces", namespace, name)}>{name}</a>
     ),
   },
-  { title: "Held by", cell: ({ status }) => `${status?.activeRuns ?? 0} Runs` },
+  { title: "Used by", cell: ({ status }) => `${status?.activeRuns ?? 0} Runs` },
   { title: "Pod", wide: true, cell: ({ status }) => status?.boundPod },
   { title: "Created", cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
@@ -29,7 +29,7 @@ export function Workspaces({ namespace }: { readonly namespace?: string }) {
       phases={workspacePhases}
       phaseOf={({ status }) => status?.phase ?? "Pending"}
       wordsOf={({ spec, status }) => [spec.runtime, status?.boundPod]}
-      empty="There is no workspace here. Jobs make one each while they run."
+      empty="No workspaces found. Each job creates a workspace while it runs."
     />
   );
 }

@@ -57,7 +57,7 @@ function Confirm({ verb: { action, meaning, ends }, namespace, name, onClose }: 
     try {
       const parameters = action === "Stop" && message !== "" ? { stop: { message } } : undefined;
       const done = await ask<{ message?: string }>("POST", pathTo("actions", namespace, name), { action, parameters });
-      onClose(done.message ?? `${action} is done`);
+      onClose(done.message ?? `${action} succeeded`);
     } catch (error) {
       setState({ busy: false, error: errorMessage(error) });
     }
@@ -71,7 +71,7 @@ function Confirm({ verb: { action, meaning, ends }, namespace, name, onClose }: 
         <p>{meaning}</p>
         {action === "Stop" && (
           <label>
-            Why (people will read it)
+            Reason (visible to other users)
             <input value={message} maxLength={1024} onInput={({ currentTarget }) => setMessage(currentTarget.value)} />
           </label>
         )}
@@ -85,7 +85,7 @@ function Confirm({ verb: { action, meaning, ends }, namespace, name, onClose }: 
             Cancel
           </button>
           <button type="submit" class={ends ? "primary danger" : "primary"} disabled={state.busy}>
-            {state.busy ? "Waiting for the answer…" : action}
+            {state.busy ? "Waiting for the result…" : action}
           </button>
         </div>
       </form>

@@ -18,7 +18,7 @@ const writerNames: Readonly<Record<Writer, string>> = {
   scheduler: "the scheduler",
   agent: "the agent in the Runtime Pod",
   controller: "the controller",
-  user: "you, and everybody who may",
+  user: "you, or any user with permission",
 };
 
 /** The statechart of an object, with where it is, where it has been, and what can come next. */
@@ -70,12 +70,12 @@ export function Chart({ chart, of, state, reason }: ChartProps) {
         </svg>
       </div>
       {next.length === 0 ? (
-        <p class="dim">Nothing comes after {state}.</p>
+        <p class="dim">{state} is a final state.</p>
       ) : (
         <table class="next">
           <thead>
             <tr>
-              <th scope="col">Can come next</th>
+              <th scope="col">Next state</th>
               <th scope="col">When</th>
               <th scope="col">Sent by</th>
             </tr>

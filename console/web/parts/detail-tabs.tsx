@@ -35,7 +35,7 @@ export function Behind({ resource, namespace, name, version, charts, commands }:
   );
   return (
     <section class="behind" id="behind">
-      <nav aria-label="Behind it">
+      <nav aria-label="Details">
         {charts.map(([of]) => tab(of, `Statechart of the ${of}`))}
         {tab("yaml", "YAML")}
         {tab("commands", "Commands")}

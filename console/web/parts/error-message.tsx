@@ -8,7 +8,7 @@ export function Trouble({ error }: { readonly error: Pick<ApiStatus, "code" | "m
       : "Try again in a moment.";
   return (
     <div class="notice bad" role="alert">
-      <strong>{error.message ?? `The answer was ${error.code}`}.</strong> {advice}
+      <strong>{error.message ?? `The request failed with status ${error.code}`}.</strong> {advice}
     </div>
   );
 }

@@ -39,10 +39,10 @@ export function Gate({ namespace, name, job, step, answers = {} }: Props) {
   };
   return (
     <form class="card gate fields" onSubmit={open} aria-label={`Gate ${step.name}`}>
-      <h3>{step.message ?? `${step.name} waits`}</h3>
+      <h3>{step.message ?? `${step.name} is waiting`}</h3>
       {step.gate?.deadline !== undefined && (
         <p class="dim">
-          It opens by itself at <At time={step.gate.deadline} />, with what is filled in already.
+          This gate opens automatically at <At time={step.gate.deadline} />, using the default values.
         </p>
       )}
       {Object.entries(answers).map(([each, { options, description, default: preset }]) => (
@@ -63,11 +63,13 @@ export function Gate({ namespace, name, job, step, answers = {} }: Props) {
       {act ? (
         <div class="buttons">
           <button type="submit" class="primary" disabled={state.busy}>
-            {state.busy ? "Waiting for the answer…" : "Resume"}
+            {state.busy ? "Waiting for the result…" : "Resume"}
           </button>
         </div>
       ) : (
-        <p class="dim">You may not create WorkflowActions in {namespace}, so somebody else has to open it.</p>
+        <p class="dim">
+          You do not have permission to create WorkflowActions in {namespace}, so another user must open this gate.
+        </p>
       )}
     </form>
   );

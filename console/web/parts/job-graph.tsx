@@ -74,7 +74,7 @@ function detailOf({ status, instances, steps }: GraphJob): string {
     const ended = instances.filter(([, { phase }]) => hasEnded(phase)).length;
     return `${ended} of ${instances.length} instances`;
   }
-  if (status?.workflowRunName !== undefined) return "a Workflow of its own";
+  if (status?.workflowRunName !== undefined) return "calls a Workflow";
   const all = status?.steps ?? [];
   const current = all.find(({ phase }) => phase === "Running" || phase === "Suspended" || phase === "Failed");
   if (current !== undefined) return current.name;

@@ -116,7 +116,7 @@ export function LogView({ topic, line, onLine }: Props) {
           </div>
         </div>
         {log.lines.length === 0 && log.error === undefined && (
-          <p class="dim empty">{log.ended ? "It printed nothing." : "Nothing has been printed yet."}</p>
+          <p class="dim empty">{log.ended ? "The Run produced no output." : "No output yet."}</p>
         )}
       </div>
     </section>

@@ -53,7 +53,7 @@ export function ObjectList<T extends KubeObject>(props: Props<T>) {
             value={phase}
             onChange={({ currentTarget }) => filter({ phase: currentTarget.value })}
           >
-            <option value="">Every phase</option>
+            <option value="">All phases</option>
             {phases.map((one) => (
               <option key={one}>{one}</option>
             ))}
@@ -67,7 +67,7 @@ export function ObjectList<T extends KubeObject>(props: Props<T>) {
         <Table
           columns={[...columns.slice(0, 2), ...inAll, ...columns.slice(2)]}
           rows={found}
-          empty={!synced ? "Loading…" : objects.size === 0 ? empty : "Nothing fits the filters."}
+          empty={!synced ? "Loading…" : objects.size === 0 ? empty : "No results match the filters."}
         />
       ) : (
         <Trouble error={error} />

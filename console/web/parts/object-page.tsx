@@ -29,7 +29,9 @@ export function ObjectPage<T extends KubeObject>({ resource, namespace, name, ch
       {object !== undefined
         ? children(object)
         : error === undefined && (
-            <p class="dim empty">{gone ? `There is no ${name} in namespace ${namespace} (any more).` : "Loading…"}</p>
+            <p class="dim empty">
+              {gone ? `${name} was not found in namespace ${namespace}. It may have been deleted.` : "Loading…"}
+            </p>
           )}
     </main>
   );

@@ -49,7 +49,7 @@ export function Artifacts({ resource, namespace, name, artifacts }: ArtifactsPro
             </a>{" "}
             <small>
               {sizeOf(sizeBytes)}
-              {type === "Directory" && ", a tar.gz of the directory"}
+              {type === "Directory" && ", directory as a tar.gz archive"}
             </small>
           </li>
         ))}

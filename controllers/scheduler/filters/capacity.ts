@@ -3,10 +3,10 @@ import { canUse, couldFit, fits } from "../slot.ts";
 
 const reason = "InsufficientCapacity";
 const tooSmall: Verdict = { reason, message: "too small", lasting: true };
-const isolated: Verdict = { reason, message: "taken by a Run that has it alone" };
-const notEmpty: Verdict = { reason, message: "not empty, as a Run with isolation: Pod needs it" };
+const isolated: Verdict = { reason, message: "used exclusively by another Run" };
+const notEmpty: Verdict = { reason, message: "not empty as isolation: Pod requires" };
 const full: Verdict = { reason, message: "full" };
-const held: Verdict = { reason, message: "kept free for a Run that waits longer" };
+const held: Verdict = { reason, message: "reserved for a Run that has waited longer" };
 
 /**
  * The whole vector of requests must fit beside what is there, one with `isolation: Pod` needs the Pod for itself, and a Pod that is kept free for

@@ -54,7 +54,7 @@ const cases: Record<string, Case> = {
     filter: references,
     world: mounting(["Secret/other"], ["Secret/db", "Secret/other"]),
     run: referring("db"),
-    want: "from before the Runtime listed Secret db",
+    want: "created before the Runtime listed Secret db",
   },
   "a Pod still has what the Runtime lists no more": {
     filter: references,
@@ -140,7 +140,7 @@ const cases: Record<string, Case> = {
     filter: runAffinity,
     world: new SmallWorld("p", "q").put("q", makeWorkload("b", team("x"))),
     run: makeWorkload("a", { ...team("x"), spec: requires({ team: "x" }) }),
-    want: "without a Run that the required affinity names",
+    want: "without a Run that matches the required affinity",
   },
   "with one there it is satisfied": {
     filter: runAffinity,
@@ -158,7 +158,7 @@ const cases: Record<string, Case> = {
     filter: runAffinity,
     world: new SmallWorld("p"),
     run: makeWorkload("a", { spec: requires({ team: "x" }) }),
-    want: "without a Run that the required affinity names",
+    want: "without a Run that matches the required affinity",
   },
   "a matching Run of another Runtime is nobody to be with, so a cohort may start": {
     filter: runAffinity,
@@ -170,13 +170,13 @@ const cases: Record<string, Case> = {
     filter: runAffinity,
     world: new SmallWorld("p").put("p", makeWorkload("b", team("x"))),
     run: makeWorkload("a", { spec: requires(undefined, { team: "x" }) }),
-    want: "with a Run that the required anti-affinity names",
+    want: "with a Run that matches the required anti-affinity",
   },
   "anti-affinity of a Run that is there keeps others off too": {
     filter: runAffinity,
     world: new SmallWorld("p").put("p", makeWorkload("b", { spec: requires(undefined, { team: "x" }) })),
     run: makeWorkload("a", team("x")),
-    want: "with a Run whose anti-affinity names this one",
+    want: "with a Run whose anti-affinity matches this Run",
   },
   "but not those that it does not name": {
     filter: runAffinity,
@@ -219,20 +219,20 @@ const cases: Record<string, Case> = {
     filter: capacity,
     world: new SmallWorld("p").put("p", makeWorkload("b")),
     run: session,
-    want: "not empty, as a Run with isolation: Pod needs it",
+    want: "not empty as isolation: Pod requires",
   },
   "an empty Pod takes a session": { filter: capacity, world: new SmallWorld("p"), run: session, want: undefined },
   "beside a session there is no room": {
     filter: capacity,
     world: new SmallWorld("p").put("p", session),
     run: makeWorkload("a"),
-    want: "taken by a Run that has it alone",
+    want: "used exclusively by another Run",
   },
   "a Pod that is kept free is closed to those who come later": {
     filter: capacity,
     world: held(makeWorkload("first", { created: 1 })),
     run: makeWorkload("a", { created: 2 }),
-    want: "kept free for a Run that waits longer",
+    want: "reserved for a Run that has waited longer",
   },
   "it is open to the one it is kept for": { filter: capacity, world: held(session), run: session, want: undefined },
   "and to those before that one": {

@@ -1,8 +1,8 @@
 import type { Filter, Verdict } from "../framework.ts";
 
 const reason = "NoReadyPods";
-const shared: Verdict = { reason, message: "shared, while the Run needs one of spec.isolatedPods" };
-const reserved: Verdict = { reason, message: "kept for a Run with isolation: Pod" };
+const shared: Verdict = { reason, message: "shared but the Run needs a Pod from spec.isolatedPods" };
+const reserved: Verdict = { reason, message: "reserved for a Run with isolation: Pod" };
 const spent: Verdict = { reason, message: "used by another Run" };
 
 /** A Run with `isolation: Pod` gets a Pod that was made for one Run and has had none; no other Run gets such a Pod. */

@@ -12,6 +12,6 @@ export const references: Filter = {
     const has = pod.view?.references ?? [];
     const late = run.references.find((one) => !has.includes(one) && runtime?.references.includes(one));
     if (late === undefined) return undefined;
-    return { reason: "NoReadyPods", message: `from before the Runtime listed ${late.replace("/", " ")}` };
+    return { reason: "NoReadyPods", message: `created before the Runtime listed ${late.replace("/", " ")}` };
   },
 };

@@ -2,9 +2,9 @@ import type { Filter, Refusal, Verdict } from "../framework.ts";
 
 const reason = "AffinityNotSatisfied";
 /** What every Pod says on which nobody is that the Run has to be with. */
-export const withoutCohort: Refusal = { reason, message: "without a Run that the required affinity names" };
-const avoided: Verdict = { reason, message: "with a Run that the required anti-affinity names" };
-const repelled: Verdict = { reason, message: "with a Run whose anti-affinity names this one", byLabels: true };
+export const withoutCohort: Refusal = { reason, message: "without a Run that matches the required affinity" };
+const avoided: Verdict = { reason, message: "with a Run that matches the required anti-affinity" };
+const repelled: Verdict = { reason, message: "with a Run whose anti-affinity matches this Run", byLabels: true };
 
 /**
  * Required affinity (every term needs a matching Run on the Pod, or the Run starts the cohort), required anti-affinity, and the

@@ -23,7 +23,7 @@ export function pendingAction(run: Run, now: number): PendingAction {
   if (run.metadata.deletionTimestamp !== undefined) return { kind: "leave" };
   const { termination } = run.spec;
   if (termination !== undefined) {
-    return { kind: "cancel", message: termination.message ?? "cancelled before it was placed" };
+    return { kind: "cancel", message: termination.message ?? "cancelled before it was scheduled" };
   }
   if (requestsOf(run.spec) === undefined) return { kind: "invalid", message: invalidRequests(run) };
   const until = parseTime(run.status?.nextAttemptTime);
@@ -36,5 +36,5 @@ function invalidRequests(run: Run): string {
   const wrong = Object.entries(run.spec.resources?.requests ?? {})
     .filter(([name, amount]) => requestsOf({ resources: { requests: { [name]: amount } } }) === undefined)
     .map(([name, amount]) => `spec.resources.requests.${name} is ${JSON.stringify(amount)}`);
-  return `${wrong.join(", ")}; write whole numbers of 0 or more`;
+  return `${wrong.join(", ")}; use non-negative integers`;
 }

@@ -18,7 +18,7 @@ const pending: Record<string, { run: Run; want: PendingAction }> = {
   "P2: termination cancels": { run: makeRun("a", { spec: stop }), want: { kind: "cancel", message: "enough" } },
   "P2: termination without a message gets one": {
     run: makeRun("a", { spec: { termination: { mode: "Immediate" } } }),
-    want: { kind: "cancel", message: "cancelled before it was placed" },
+    want: { kind: "cancel", message: "cancelled before it was scheduled" },
   },
   "P2: termination wins over back-off and over wrong requests": {
     run: makeRun("a", { spec: stop, requests: { runs: -1 }, status: { nextAttemptTime: at(5000) } }),
@@ -26,14 +26,14 @@ const pending: Record<string, { run: Run; want: PendingAction }> = {
   },
   "P3: a negative request is invalid": {
     run: makeRun("a", { requests: { gpu: -1 } }),
-    want: { kind: "invalid", message: "spec.resources.requests.gpu is -1; write whole numbers of 0 or more" },
+    want: { kind: "invalid", message: "spec.resources.requests.gpu is -1; use non-negative integers" },
   },
   "P3: every wrong request is named, the right ones are not": {
     run: makeRun("a", { requests: { runs: "500m", gpu: 1, mem: "much" } }),
     want: {
       kind: "invalid",
       message:
-        'spec.resources.requests.runs is "500m", spec.resources.requests.mem is "much"; write whole numbers of 0 or more',
+        'spec.resources.requests.runs is "500m", spec.resources.requests.mem is "much"; use non-negative integers',
     },
   },
   "a request that is whole in other words is fine": {

@@ -110,7 +110,7 @@ test("what cleans up and waits for a place for its files says so", async () => {
     expect.objectContaining({
       type: "WorkspaceReady",
       status: "False",
-      message: "job x waits for a place for its files: there is no Runtime absent",
+      message: "job x is waiting for a workspace: there is no Runtime absent",
     }),
   );
 });

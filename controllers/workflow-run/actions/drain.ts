@@ -74,7 +74,7 @@ function apply(action: WorkflowAction, context: ApplyContext): Verdict {
   if (effect === undefined) {
     const meant = workflowActionVerbs.find((each) => each.toLowerCase() === action.spec.action.toLowerCase());
     const advice = meant === undefined ? "" : `; did you mean ${meant}?`;
-    return refuse("UnsupportedAction", `this controller does not know the action ${action.spec.action}${advice}`);
+    return refuse("UnsupportedAction", `this controller does not support the action ${action.spec.action}${advice}`);
   }
   if (verb !== "Retry" && context.snapshot.hasTag("terminal")) {
     const { value, context: fields } = context.snapshot;

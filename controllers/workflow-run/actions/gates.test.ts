@@ -53,9 +53,9 @@ test.each<[string, Parameters<ActionWorld["ask"]>[2], RegExp]>([
   [
     "an output without a value and without a default",
     {},
-    /deploy\/approve needs the output "ok", which has no default/,
+    /deploy\/approve requires a value for the output "ok", which has no default/,
   ],
-  ["a value that is no option", select("job=deploy", { ok: "perhaps" }), /"perhaps" is no option/],
+  ["a value that is no option", select("job=deploy", { ok: "perhaps" }), /"perhaps" is not a valid value/],
   [
     "an output that the gate does not have",
     select("job=deploy", { ok: "yes", who: "me" }),
@@ -91,7 +91,7 @@ test("a selector opens the gates that it matches; a suspension, and the other ga
   expect(status.jobs?.b?.phase).toBe("Suspended");
   expect(await world.ask("ci", "Resume", select("name=a/approve"))).toMatchObject({
     reason: "NothingToResume",
-    message: "no gate that waits matches name=a/approve; these wait: b/approve",
+    message: "no waiting gate matches name=a/approve; waiting gates: b/approve",
   });
 });
 

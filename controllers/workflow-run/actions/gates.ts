@@ -50,8 +50,8 @@ export function choose(gates: readonly ActiveGate[], text: string, none: "Nothin
   const chosen = gates.filter(({ node }) => matchesNode(selector, node));
   if (chosen.length > 0) return { ok: true, gates: chosen };
   const waiting = gates.map(({ node }) => node.name);
-  const known = waiting.length === 0 ? "no gate waits" : `these wait: ${waiting.join(", ")}`;
-  return { ok: false, verdict: refuse(none, `no gate that waits matches ${text}; ${known}`) };
+  const known = waiting.length === 0 ? "no gates are waiting" : `waiting gates: ${waiting.join(", ")}`;
+  return { ok: false, verdict: refuse(none, `no waiting gate matches ${text}; ${known}`) };
 }
 
 /** The run with an event sent to each of these gates. */

@@ -24,14 +24,14 @@ export function resume(action: WorkflowAction, context: ApplyContext): Verdict {
   if (changed)
     return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} ${howItGoesOn(snapshot, heldBy)}` };
   if (opened !== undefined) return opened;
-  const where = before.value === "Pending" || before.value === "Stopping" ? before.value : "at work";
-  const why = `WorkflowRun ${name} is not suspended and has no gate that waits; it is ${where}`;
+  const where = before.value === "Pending" || before.value === "Stopping" ? before.value : "running";
+  const why = `WorkflowRun ${name} is not suspended and has no waiting gate; it is ${where}`;
   return withHint(refuse("NothingToResume", why), context);
 }
 
 function howItGoesOn({ value }: WorkflowRunSnapshot, heldBy: string | undefined): string {
-  if (value === "Stopping") return "is not suspended any more, and ends all the same";
-  return heldBy === undefined ? "goes on" : `goes on when WorkflowRun ${heldBy} is resumed, too`;
+  if (value === "Stopping") return "is no longer suspended, but is still stopping";
+  return heldBy === undefined ? "was resumed" : `will continue when WorkflowRun ${heldBy} is also resumed`;
 }
 
 /** How many runs a message names. */
@@ -42,14 +42,15 @@ function withHint(verdict: Verdict, { heldBy, waitingBelow, snapshot }: ApplyCon
   if (verdict.outcome !== "Failed" || verdict.reason !== "NothingToResume") return verdict;
   const say = (hint: string): Verdict => ({ ...verdict, message: `${verdict.message}; ${hint}` });
   if (heldBy !== undefined && snapshot.value !== "Stopping") {
-    return say(`it waits because WorkflowRun ${heldBy} is suspended: resume that`);
+    return say(`it is waiting because WorkflowRun ${heldBy} is suspended, so resume that WorkflowRun instead`);
   }
   const below = waitingBelow();
   if (below.length === 0) return verdict;
-  if (below.length === 1) return say(`WorkflowRun ${below[0]}, which is part of it, waits: resume that`);
+  if (below.length === 1)
+    return say(`its nested WorkflowRun ${below[0]} is waiting, so resume that WorkflowRun instead`);
   const more = below.length > namesAtMost ? ` and ${below.length - namesAtMost} more` : "";
   return say(
-    `WorkflowRuns ${below.slice(0, namesAtMost).join(", ")}${more}, which are parts of it, wait: resume those`,
+    `its nested WorkflowRuns ${below.slice(0, namesAtMost).join(", ")}${more} are waiting, so resume those instead`,
   );
 }
 

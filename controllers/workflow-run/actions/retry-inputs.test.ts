@@ -50,7 +50,7 @@ test("the new attempt has the inputs that the Retry gives, typed as the Workflow
   await failed();
   expect(await retry({ region: "south", count: "7" })).toMatchObject({
     phase: "Succeeded",
-    message: "WorkflowRun ci goes on: 2 jobs run again",
+    message: "WorkflowRun ci was restarted: 2 jobs will run again",
   });
   const { inputs, attempt } = await world.status("ci");
   expect({ inputs, attempt }).toEqual({ inputs: { region: "south", count: 7, note: "first" }, attempt: 2 });
@@ -68,10 +68,10 @@ test.each([
   [
     "an input that the Workflow does not declare",
     { regoin: "south" },
-    'spec.retry.inputs.regoin: Workflow "wf" has no input "regoin". Its inputs: region, count and note.',
+    'spec.retry.inputs.regoin: Workflow "wf" has no input "regoin". Available inputs: region, count and note.',
   ],
-  ["a value of another type", { count: "many" }, 'spec.retry.inputs.count: "many" is no number. Write a number'],
-  ["a value that is no option", { region: "east" }, '"east" is none of the options. Choose one of north and south.'],
+  ["a value of another type", { count: "many" }, 'spec.retry.inputs.count: "many" is not a number. Use a number'],
+  ["a value that is no option", { region: "east" }, '"east" is not one of the options. Choose one of north and south.'],
   ["a list", { note: ["a"] }, "spec.retry.inputs.note: "],
 ])("%s refuses the Retry with words that tell what would work, and nothing changes", async (_, inputs, message) => {
   await failed();
@@ -87,7 +87,7 @@ test("a WorkflowRun with jobs of its own has no inputs to give", async () => {
   await world.finish("ci", "a", "one", "Failed");
   expect(await retry({ x: "1" })).toMatchObject({
     reason: "InvalidInputs",
-    message: expect.stringContaining("has jobs of its own, which have no inputs"),
+    message: expect.stringContaining("defines its jobs inline, so it has no inputs"),
   });
 });
 
@@ -169,7 +169,9 @@ test("outputs of the run that have no value with the old one are computed again,
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "ExpressionFailed" });
   expect(await world.ask("ci", "Retry")).toMatchObject({ reason: "NothingToRetry" });
   const kept = JSON.stringify(await jobs());
-  expect(await retry({ list: '["x"]' })).toMatchObject({ message: "WorkflowRun ci goes on: no jobs run again" });
+  expect(await retry({ list: '["x"]' })).toMatchObject({
+    message: "WorkflowRun ci was restarted: no jobs will run again",
+  });
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", outputs: { first: "x" } });
   expect(JSON.stringify(await jobs())).toBe(kept);
 });
@@ -206,7 +208,7 @@ test("an instance is told by its values: those that stay are kept byte for byte,
   const before = await jobs();
   const runsBefore = (await world.plane.client.of(runs).list({ namespace })).items.length;
   expect(await retry({ list: '["c","d"]' })).toMatchObject({
-    message: "WorkflowRun ci goes on: 2 jobs run again, and m.0 and m.1 left the matrix",
+    message: "WorkflowRun ci was restarted: 2 jobs will run again; no longer in the matrix: m.0 and m.1",
   });
   expect(await matrix()).toEqual(["m.0 c Succeeded 1", "m.1 d Running 2"]);
   const after = await jobs();
@@ -243,7 +245,7 @@ test("values that come back find their history, and no id has an attempt of one 
 test("when only instances leave, nothing of the matrix runs, and what waits for it does", async () => {
   await fanned();
   expect(await retry({ list: '["a","c"]' })).toMatchObject({
-    message: "WorkflowRun ci goes on: 1 job runs again, and m.1 left the matrix",
+    message: "WorkflowRun ci was restarted: 1 job will run again; no longer in the matrix: m.1",
   });
   expect(await phases()).toEqual(["first Succeeded", "m Succeeded", "z Running", "m.0 Succeeded", "m.1 Succeeded"]);
   await world.finish("ci", "z", "one");
@@ -256,7 +258,7 @@ test("inputs under which a matrix has no values, or too many, refuse the Retry",
   expect(none).toMatchObject({ phase: "Failed", reason: "InvalidInputs" });
   expect(none.message).toContain('strategy.matrix.n of job "m": "n" has no values; Give it at least one value.');
   const many = JSON.stringify(Array.from({ length: 257 }, (_, n) => n));
-  expect((await retry({ list: many })).message).toContain("there are 257 combinations, more than 256");
+  expect((await retry({ list: many })).message).toContain("there are 257 combinations, but the limit is 256");
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", attempt: 1 });
 });
 

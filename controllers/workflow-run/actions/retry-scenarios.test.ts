@@ -32,7 +32,9 @@ test("stopped while one branch runs: the other is kept, and what comes behind bo
   await world.ask("ci", "Stop");
   await world.finish("ci", "c", "one", "Cancelled");
   const before = await jobs();
-  expect(await world.ask("ci", "Retry")).toMatchObject({ message: "WorkflowRun ci goes on: 2 jobs run again" });
+  expect(await world.ask("ci", "Retry")).toMatchObject({
+    message: "WorkflowRun ci was restarted: 2 jobs will run again",
+  });
   const after = await jobs();
   expect(JSON.stringify([after.a, after.b])).toBe(JSON.stringify([before.a, before.b]));
   expect(await phases()).toEqual(["a Succeeded 1", "b Succeeded 1", "c Running 2", "d Waiting 0"]);
@@ -229,7 +231,7 @@ test("a run that was stopped although all of its jobs ended well has nothing to 
   // What cleans up is no reason for a Retry by itself.
   expect(await world.ask("ci", "Retry")).toMatchObject({
     reason: "NothingToRetry",
-    message: expect.stringContaining("to run some of them again set restartSuccessful and nodeFieldSelector"),
+    message: expect.stringContaining("to rerun some of them, set restartSuccessful and nodeFieldSelector"),
   });
 });
 
@@ -331,7 +333,9 @@ test("a run as an earlier version has left it goes on", async () => {
     failed,
   );
   await world.start();
-  expect(await world.ask("ci", "Retry")).toMatchObject({ message: "WorkflowRun ci goes on: 1 job runs again" });
+  expect(await world.ask("ci", "Retry")).toMatchObject({
+    message: "WorkflowRun ci was restarted: 1 job will run again",
+  });
   expect(await phases()).toEqual(["a Succeeded 1", "m Running 3", "m.0 Succeeded 1", "m.1 Running 3"]);
   await world.finish("ci", "m.1", "one");
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 3 });
@@ -370,7 +374,7 @@ test("what a run has frozen is asked of its copy: without it there is nothing to
   await world.plane.client.of(controllerRevisions).delete(copy?.metadata ?? { name: "", namespace });
   expect(await world.ask("ci", "Retry")).toMatchObject({
     reason: "NothingToRetry",
-    message: "the templates that WorkflowRun ci has frozen are gone: create a new one",
+    message: "the template snapshot of WorkflowRun ci no longer exists; create a new WorkflowRun",
   });
 });
 
@@ -389,9 +393,11 @@ test("a job that is a Workflow runs again in a new WorkflowRun, whole; the one b
   expect(await phases()).toEqual(["kept Succeeded 1", "call Failed 1", "z Skipped 0"]);
   expect(await world.ask(first, "Retry")).toMatchObject({
     reason: "NothingToRetry",
-    message: `WorkflowRun ${first} is a job of WorkflowRun ci: retry that one`,
+    message: `WorkflowRun ${first} is a job of WorkflowRun ci; retry the parent instead`,
   });
-  expect(await world.ask("ci", "Retry")).toMatchObject({ message: "WorkflowRun ci goes on: 2 jobs run again" });
+  expect(await world.ask("ci", "Retry")).toMatchObject({
+    message: "WorkflowRun ci was restarted: 2 jobs will run again",
+  });
   const second = await inner("call");
   expect(second).not.toBe(first);
   expect(await inner("kept")).toBe(kept);

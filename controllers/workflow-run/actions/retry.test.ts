@@ -33,7 +33,7 @@ test("what failed and what never ran gets another attempt; what is kept stays by
   await failed();
   const before = await world.status("ci");
   const answer = await world.ask("ci", "Retry");
-  expect(answer).toMatchObject({ phase: "Succeeded", message: "WorkflowRun ci goes on: 2 jobs run again" });
+  expect(answer).toMatchObject({ phase: "Succeeded", message: "WorkflowRun ci was restarted: 2 jobs will run again" });
   const after = await world.status("ci");
   expect(after).toMatchObject({ phase: "Running", attempt: 2, progress: "2/4" });
   for (const field of ["completionTime", "reason", "message", "shutdown", "suspended"])
@@ -73,7 +73,9 @@ test("a run that was stopped goes on, and the deadline counts from the new attem
   await world.finish("ci", "b", "one", "Cancelled");
   await world.finish("ci", "c", "one", "Cancelled");
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
-  expect(await world.ask("ci", "Retry")).toMatchObject({ message: "WorkflowRun ci goes on: 3 jobs run again" });
+  expect(await world.ask("ci", "Retry")).toMatchObject({
+    message: "WorkflowRun ci was restarted: 3 jobs will run again",
+  });
   await world.plane.elapse(50_000);
   const again = await world.status("ci");
   expect(again).toMatchObject({ phase: "Running" });
@@ -98,11 +100,11 @@ test("a selector narrows what runs again, and restartSuccessful widens it to wha
     phase: "Failed",
     reason: "NothingToRetry",
     message:
-      "the selector job=b matches no job of WorkflowRun ci that failed, was ended or never ran; restartSuccessful also means those that succeeded",
+      "the selector job=b matches no job of WorkflowRun ci that failed, was cancelled or never ran; set restartSuccessful to include jobs that succeeded",
   });
   const restart = { retry: { nodeFieldSelector: "job=b", restartSuccessful: true } };
   expect(await world.ask("ci", "Retry", restart)).toMatchObject({
-    message: "WorkflowRun ci goes on: 2 jobs run again",
+    message: "WorkflowRun ci was restarted: 2 jobs will run again",
   });
   expect(await phases()).toEqual(["a Succeeded 1", "b Running 2", "c Failed 1", "d Waiting 0"]);
 });

@@ -19,20 +19,24 @@ export function retry(action: WorkflowAction, context: ApplyContext): Verdict {
   const { name } = context.run.metadata;
   const parent = ownerOf(context.run)?.name;
   if (parent !== undefined) {
-    return refuse("NothingToRetry", `WorkflowRun ${name} is a job of WorkflowRun ${parent}: retry that one`);
+    return refuse("NothingToRetry", `WorkflowRun ${name} is a job of WorkflowRun ${parent}; retry the parent instead`);
   }
   if (!before.hasTag("terminal")) {
-    return refuse("WorkflowNotCompleted", `WorkflowRun ${name} has not ended: wait for its end, or stop it first`);
+    return refuse("WorkflowNotCompleted", `WorkflowRun ${name} has not ended; wait for it to finish, or stop it first`);
   }
   const { nodeFieldSelector = "", restartSuccessful = false, inputs = {} } = action.spec.retry ?? {};
   if (before.value === "Succeeded" && !(restartSuccessful && nodeFieldSelector !== "")) {
-    const message = `WorkflowRun ${name} has succeeded: to run jobs again set restartSuccessful and nodeFieldSelector`;
+    const message = `WorkflowRun ${name} has succeeded; to rerun jobs, set restartSuccessful and nodeFieldSelector`;
     return refuse("NothingToRetry", message);
   }
   const { jobs } = before.context.status;
-  if (jobs === undefined) return refuse("NothingToRetry", `WorkflowRun ${name} never began: create a new one`);
+  if (jobs === undefined)
+    return refuse("NothingToRetry", `WorkflowRun ${name} never started; create a new WorkflowRun`);
   if (plan === undefined) {
-    return refuse("NothingToRetry", `the templates that WorkflowRun ${name} has frozen are gone: create a new one`);
+    return refuse(
+      "NothingToRetry",
+      `the template snapshot of WorkflowRun ${name} no longer exists; create a new WorkflowRun`,
+    );
   }
   const parsed = nodeFieldSelector === "" ? undefined : parseNodeFieldSelector(nodeFieldSelector);
   if (parsed?.ok === false) return refuse("InvalidNodeFieldSelector", parsed.message);
@@ -57,23 +61,23 @@ export function retry(action: WorkflowAction, context: ApplyContext): Verdict {
   const given = isOther ? { inputs: { ...override.given } } : {};
   const grows = bytesOf({ ...given, next }) - bytesOf(jobs);
   if (isOther && grows > 0 && !context.room(grows)) {
-    const message = `the status of WorkflowRun ${name} has no room for these inputs: give long texts as artifacts, or fewer instances`;
+    const message = `these inputs do not fit into the status of WorkflowRun ${name}; pass long values as artifacts, or use fewer matrix instances`;
     return refuse("InvalidInputs", message);
   }
   const { suspend, shutdown } = run.spec;
   const asSpec = { ...(suspend && { suspend }), ...(shutdown && { shutdown }) };
   const { snapshot } = step(workflowRunMachine, before, { type: "RETRY", jobs: next, ...given, ...asSpec, now });
-  return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} goes on: ${whatRuns(jobs, set)}` };
+  return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} was restarted: ${whatRuns(jobs, set)}` };
 }
 
 function whyNothing(name: string, selector: string, restartSuccessful: boolean): string {
   if (selector === "") {
-    const advice = "to run some of them again set restartSuccessful and nodeFieldSelector";
-    return `every job of WorkflowRun ${name} ended well or is not to run; ${advice}`;
+    const advice = "to rerun some of them, set restartSuccessful and nodeFieldSelector";
+    return `every job of WorkflowRun ${name} succeeded or does not need to run; ${advice}`;
   }
   if (restartSuccessful) return `the selector ${selector} matches no job of WorkflowRun ${name}`;
-  const means = "restartSuccessful also means those that succeeded";
-  return `the selector ${selector} matches no job of WorkflowRun ${name} that failed, was ended or never ran; ${means}`;
+  const means = "set restartSuccessful to include jobs that succeeded";
+  return `the selector ${selector} matches no job of WorkflowRun ${name} that failed, was cancelled or never ran; ${means}`;
 }
 
 /** What expressions of the new attempt see. */
@@ -94,6 +98,6 @@ function whatRuns(jobs: Readonly<Record<string, JobStatus>>, set: ReadonlyMap<st
     const stay = new Set(rerun.map(({ from }) => from));
     gone.push(...instanceKeys(jobs, id).filter((key) => !stay.has(key)));
   }
-  const again = count === 1 ? "1 job runs again" : `${count === 0 ? "no" : count} jobs run again`;
-  return gone.length === 0 ? again : `${again}, and ${listOf(gone)} left the matrix`;
+  const again = count === 1 ? "1 job will run again" : `${count === 0 ? "no" : count} jobs will run again`;
+  return gone.length === 0 ? again : `${again}; no longer in the matrix: ${listOf(gone)}`;
 }

@@ -54,7 +54,7 @@ test("severity never falls: Stop after Terminate changes nothing, Terminate afte
   const before = await world.target("ci");
   expect(await world.ask("ci", "Stop")).toMatchObject({
     phase: "Succeeded",
-    message: "WorkflowRun ci had been terminated before",
+    message: "WorkflowRun ci was already terminated",
   });
   expect((await world.target("ci")).status).toEqual(before.status);
   await world.run("other", chain);
@@ -78,7 +78,7 @@ test("no WorkflowRun of that name, and one of another uid, are not found", async
   const { metadata } = await world.run("ci", chain);
   const other = await world.ask("ci", "Stop", { workflowRef: { name: "ci", uid: "other" } });
   expect(other).toMatchObject({ phase: "Failed", reason: "WorkflowNotFound" });
-  expect(other.message).toMatch(/has the uid .*, not other/);
+  expect(other.message).toMatch(/has UID .*, not other/);
   expect(await world.status("ci")).toMatchObject({ phase: "Running" });
   expect(await world.ask("ci", "Stop", { workflowRef: { name: "ci", uid: metadata.uid } })).toMatchObject({
     phase: "Succeeded",
@@ -106,10 +106,10 @@ test("an action that nobody knows is refused, whatever the run does", async () =
   expect(await world.ask("ci", "Skip")).toMatchObject({
     phase: "Failed",
     reason: "UnsupportedAction",
-    message: "this controller does not know the action Skip",
+    message: "this controller does not support the action Skip",
   });
   const { message } = await world.ask("ci", "RESUME");
-  expect(message).toBe("this controller does not know the action RESUME; did you mean Resume?");
+  expect(message).toBe("this controller does not support the action RESUME; did you mean Resume?");
 });
 
 test("a selector that cannot be read, or matches no gate, changes nothing", async () => {

@@ -21,7 +21,7 @@ export function stop(action: WorkflowAction, context: ApplyContext): Verdict {
   const { name } = context.run.metadata;
   if (changed) return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} is ${words[verb]}` };
   const { shutdown = verb } = snapshot.context.status;
-  return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} had been ${words[shutdown]} before` };
+  return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} was already ${words[shutdown]}` };
 }
 
 /** The gates that a selector matches fail; the run goes on by the rules for failures. */

@@ -25,7 +25,7 @@ test("suspended, what runs goes on, and nothing new is started until it is resum
   expect((await world.child("ci", "a", "one"))?.spec.termination).toBeUndefined();
   await world.finish("ci", "a", "one");
   expect(await phases()).toEqual(["a Running Succeeded Waiting", "b Waiting"]);
-  expect(await world.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded", message: "WorkflowRun ci goes on" });
+  expect(await world.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded", message: "WorkflowRun ci was resumed" });
   expect(await phases()).toEqual(["a Running Succeeded Running", "b Waiting"]);
   const resumed = await world.status("ci");
   expect(resumed).toMatchObject({ phase: "Running" });
@@ -47,7 +47,7 @@ test("a repeat of Suspend succeeds and writes nothing", async () => {
   await world.ask("ci", "Suspend");
   await world.ask("ci", "Skip", {}, { name: "settles-labels" });
   const { resourceVersion } = (await world.target("ci")).metadata;
-  expect(await world.ask("ci", "Suspend")).toMatchObject({ message: "WorkflowRun ci was suspended before" });
+  expect(await world.ask("ci", "Suspend")).toMatchObject({ message: "WorkflowRun ci was already suspended" });
   expect((await world.target("ci")).metadata.resourceVersion).toBe(resourceVersion);
 });
 

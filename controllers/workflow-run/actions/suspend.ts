@@ -7,6 +7,6 @@ import type { ApplyContext, Verdict } from "./verdict.ts";
 export function suspend(_: WorkflowAction, { run, snapshot: before, now }: ApplyContext): Verdict {
   const { snapshot, changed } = step(workflowRunMachine, before, { type: "SUSPEND", now });
   const { name } = run.metadata;
-  const message = changed ? `WorkflowRun ${name} is suspended` : `WorkflowRun ${name} was suspended before`;
+  const message = changed ? `WorkflowRun ${name} is suspended` : `WorkflowRun ${name} was already suspended`;
   return { outcome: "Succeeded", snapshot, message };
 }

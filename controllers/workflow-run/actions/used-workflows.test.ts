@@ -78,14 +78,16 @@ test("a Resume where a run above is suspended says what it waits for", async () 
   await world.ask("outer", "Suspend");
   expect(await world.ask(inner, "Resume")).toMatchObject({
     phase: "Succeeded",
-    message: `WorkflowRun ${inner} goes on when WorkflowRun outer is resumed, too`,
+    message: `WorkflowRun ${inner} will continue when WorkflowRun outer is also resumed`,
   });
   await world.finish(inner, "a", "one");
   expect(await steps(inner)).toEqual(["Succeeded", "Waiting"]);
   for (const name of [inner, middle]) {
     const answer = await world.ask(name, "Resume");
     expect(answer).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
-    expect(answer.message).toContain("it waits because WorkflowRun outer is suspended: resume that");
+    expect(answer.message).toContain(
+      "it is waiting because WorkflowRun outer is suspended, so resume that WorkflowRun instead",
+    );
   }
 });
 
@@ -93,10 +95,10 @@ test("a bare Resume opens gates of its own run only, and names the runs below th
   const { middle, inner } = await nested({ deploy: gate });
   const answer = await world.ask("outer", "Resume");
   expect(answer).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
-  expect(answer.message).toContain(`WorkflowRun ${inner}, which is part of it, waits: resume that`);
+  expect(answer.message).toContain(`its nested WorkflowRun ${inner} is waiting, so resume that WorkflowRun instead`);
   expect(answer.message).not.toContain(`${middle},`);
   const selected = await world.ask("outer", "Resume", { resume: { nodeFieldSelector: "step=approve" } });
-  expect(selected.message).toContain(`WorkflowRun ${inner}, which is part of it, waits: resume that`);
+  expect(selected.message).toContain(`its nested WorkflowRun ${inner} is waiting, so resume that WorkflowRun instead`);
   await world.ask("outer", "Suspend");
   expect(await world.ask("outer", "Resume")).toMatchObject({ phase: "Succeeded" });
   expect((await world.status(inner)).jobs?.deploy?.phase).toBe("Suspended");
@@ -110,7 +112,9 @@ test("of many runs below that wait a few are named", async () => {
   await world.run("wide", { call: { uses: "gated", strategy: { matrix: { n: [1, 2, 3, 4, 5, 6, 7] } } } });
   await world.plane.elapse(5000);
   const { message = "" } = await world.ask("wide", "Resume");
-  expect(message).toMatch(/; WorkflowRuns (wide-call-\S+ ){5}and 2 more, which are parts of it, wait: resume those$/);
+  expect(message).toMatch(
+    /; its nested WorkflowRuns (wide-call-\S+ ){5}and 2 more are waiting, so resume those instead$/,
+  );
 });
 
 test("a run that ends is not said to wait for one above", async () => {
@@ -120,10 +124,10 @@ test("a run that ends is not said to wait for one above", async () => {
   await world.ask(inner, "Stop");
   expect(await world.ask(inner, "Resume")).toMatchObject({
     phase: "Succeeded",
-    message: `WorkflowRun ${inner} is not suspended any more, and ends all the same`,
+    message: `WorkflowRun ${inner} is no longer suspended, but is still stopping`,
   });
   const { message } = await world.ask(inner, "Resume");
-  expect(message).toBe(`WorkflowRun ${inner} is not suspended and has no gate that waits; it is Stopping`);
+  expect(message).toBe(`WorkflowRun ${inner} is not suspended and has no waiting gate; it is Stopping`);
 });
 
 test("a gate below can be opened while a run above is suspended, and what is behind it waits", async () => {

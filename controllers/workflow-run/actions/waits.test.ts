@@ -183,7 +183,7 @@ test("a controller that may not ask what runs to end says so; the run ends only 
     kind: "WorkflowRun",
     type: "Warning",
     reason: "ChildRefused",
-    message: expect.stringMatching(/^Run ci-a-one-\w+ cannot be asked to end: .* is forbidden/),
+    message: expect.stringMatching(/^could not cancel Run ci-a-one-\w+: .* is forbidden/),
   });
   world.plane.api.faults.onRequest = undefined;
   await world.plane.until(async () => (await world.child("ci", "a", "one"))?.spec.termination !== undefined, 120_000);

@@ -64,7 +64,7 @@ test.each(levels)("cancel-in-progress ends the %s before", async (_, reason, spe
   const { inTurn, ends, all } = await world(spec({ group: "g", "cancel-in-progress": "${{ run.name == 'b' }}" }));
   await inTurn("a", "b", "c");
   expect(await ends()).toEqual([1, reason, "Succeeded", "Succeeded"]);
-  expect((await all())[0]?.status?.message).toContain("WorkflowRun b took its place");
+  expect((await all())[0]?.status?.message).toContain("WorkflowRun b in concurrency group");
 });
 
 test("runs that come at the same moment take turns by group, whatever its letter case", async () => {
@@ -101,8 +101,8 @@ test("with max-parallel 1 the instances of a matrix go through one group in turn
 });
 
 test.each([
-  [waits("1m", { concurrency: "g" }), "give it another group"],
-  [{ uses: "inner" }, "give it another group"],
+  [waits("1m", { concurrency: "g" }), "use a different group"],
+  [{ uses: "inner" }, "use a different group"],
   [waits("1m", { concurrency: "${{ '' }}" }), "ExpressionFailed"],
 ])("what would never get its turn fails: %j", async (a, why) => {
   const { inTurn, all } = await world(

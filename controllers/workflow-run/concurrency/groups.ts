@@ -61,7 +61,10 @@ export function createGroups(
   function turnOf(own: Member): ConcurrencyEvent | undefined {
     const where = `concurrency group "${own.group}"`;
     if (isDeadlocked(own))
-      return { type: "SUPERSEDE", message: `what it is a part of is in ${where}, too: give it another group` };
+      return {
+        type: "SUPERSEDE",
+        message: `the enclosing job or WorkflowRun is also in ${where}, which would deadlock; use a different group`,
+      };
     const key = `${own.run.metadata.namespace}/${own.group}`;
     const members = cache
       .byIndex("group", key)
@@ -78,7 +81,7 @@ export function createGroups(
     const later = members.findLast(
       (one) => idOf(one) !== idOf(own) && byAge(own, one) < 0 && (one.cancelInProgress || !(isFirst || one === first)),
     );
-    if (later !== undefined) return { type: "SUPERSEDE", message: `${nameOf(later)} took its place in ${where}` };
+    if (later !== undefined) return { type: "SUPERSEDE", message: `superseded by ${nameOf(later)} in ${where}` };
     return isFirst ? { type: "PROCEED" } : { type: "WAIT", message: `${nameOf(first)} is in progress in ${where}` };
   }
 

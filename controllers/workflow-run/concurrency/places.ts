@@ -38,7 +38,7 @@ export class Places {
     const name = evaluateTemplate(plan.group, values);
     const group = name.ok ? name.value.toLowerCase() : "";
     if (group === "" || group.length > maxGroup) {
-      const message = `concurrency: ${name.ok ? `the name of a group has 1 to ${maxGroup} characters` : name.message}`;
+      const message = `concurrency: ${name.ok ? `a group name must have 1 to ${maxGroup} characters` : name.message}`;
       this.#all.set(job, { ...base, phase: "Cancelled", group: "", message });
       return;
     }

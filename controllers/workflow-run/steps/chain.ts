@@ -116,7 +116,7 @@ export function refusal({ context, job, course }: Chain, place: StepListContext,
   return {
     type: "SKIP",
     reason: "StepFailed",
-    message: `step ${bad.name}, which comes before it, did not succeed`,
+    message: `the earlier step ${bad.name} did not succeed`,
     now,
   };
 }

@@ -31,7 +31,12 @@ export function observeGate(
   if (deadline === undefined || now < deadline) return undefined;
   const result = gateOutputs(name, work.outputs);
   if (result.ok) return { type: "RESUME", outputs: result.outputs, now };
-  return { type: "FAIL", reason: "InvalidOutputParameters", message: `its time is over; ${result.message}`, now };
+  return {
+    type: "FAIL",
+    reason: "InvalidOutputParameters",
+    message: `the gate's duration has elapsed; ${result.message}`,
+    now,
+  };
 }
 
 /** When a gate that waits opens by itself; undefined when it never does. */

@@ -119,7 +119,7 @@ function observeEnd(run: Run, input: StepContext): StepEvent | undefined {
       }
       const artifacts = artifactCount(job, run);
       if (artifacts > maxJobArtifacts) {
-        const text = `with those of Run ${run.metadata.name} the job has ${artifacts} artifacts of different names, and ${maxJobArtifacts} is the most: leave a directory as one artifact, or use another job`;
+        const text = `Run ${run.metadata.name} brings the job to ${artifacts} distinct artifacts, but the limit is ${maxJobArtifacts}; store a directory as one artifact, or split the job`;
         return failed("ArtifactInvalid", { message: text, ...(outputs && { outputs }) });
       }
       return { type: "CHILD_SUCCEEDED", ...(outputs && { outputs }), ...end };

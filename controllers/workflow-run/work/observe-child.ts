@@ -30,7 +30,7 @@ export function observeAbsence<Name, const Cancel>(
 ): AbsenceEvent<Name> | Cancel {
   if (child.isStopping) return { type: "CHILD_MISSING", now };
   if (child.isTaken) {
-    const message = `a ${child.kind} named ${child.name} exists and belongs to somebody else`;
+    const message = `a ${child.kind} named ${child.name} already exists and has a different owner`;
     return { type: "NAME_TAKEN", ...child.nextName(), message, now };
   }
   // Nothing new begins in what ends: the child is not wanted any more.
