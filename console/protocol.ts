@@ -16,7 +16,7 @@ export const watchable = [
 ] as const;
 export type Watchable = (typeof watchable)[number];
 
-/** Which objects somebody looks at. */
+/** The objects that a viewer is watching. */
 export interface Selection {
   readonly resource: Watchable;
   /** Absent: all namespaces. */
@@ -122,7 +122,7 @@ export interface PlannedStep {
   readonly answers?: NonNullable<NonNullable<StepSpec["suspend"]>["outputs"]>;
 }
 
-/** What whoever looks may create in a namespace; answer of `GET /api/rights/NAMESPACE`. */
+/** What the user may create in a namespace. This is the response of `GET /api/rights/NAMESPACE`. */
 export interface Permissions {
   /** WorkflowActions. */
   readonly act: boolean;
@@ -135,7 +135,7 @@ export interface StartRequest {
   readonly inputs: Readonly<Record<string, string>>;
 }
 
-/** Answer of a request that was refused: a Status, for actions with the name of the WorkflowAction. */
+/** The response to a rejected request: a Status that, for an action, also has the name of the WorkflowAction. */
 export interface Refusal extends ApiStatus {
   readonly action?: string;
 }

@@ -1,6 +1,8 @@
 /**
- * A pass reads live what its cache does not know before it does something for ever. What is found so and goes before the
- * cache has seen it is told to nobody: there is no event of an object that came and went while a watch was late. So such a
- * pass looks again after this time, in milliseconds, as long as the cache is behind.
+ * How often a pass repeats while its cache is stale, in milliseconds.
+ *
+ * Before an irreversible action, a pass reads objects that are missing from its cache directly from the API server. If
+ * such an object is deleted before a delayed watch has delivered it, the informer never emits an event for it, so the
+ * pass has to poll.
  */
 export const lookAgainMs = 5000;

@@ -118,7 +118,7 @@ export async function startInformers(informers: Informers, signal: AbortSignal):
   await Promise.all(Object.values(informers).map((informer) => informer.whenSynced(signal)));
 }
 
-/** It needs a Pod of its own, and has none. */
+/** Whether the Run needs a dedicated Pod and does not have one yet. */
 export const awaitsPod = ({ spec, status }: Run): boolean =>
   spec.isolation === "Pod" && (status?.phase ?? "Pending") === "Pending";
 

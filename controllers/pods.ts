@@ -28,7 +28,7 @@ const disruptionOf = (pod: Pod): string | undefined => {
   return disruption?.status === "True" ? disruption.reason : undefined;
 };
 
-/** It was, or is being, removed because its node is gone. */
+/** Whether the Pod was or is being removed because its node was lost. */
 export const isTainted = (pod: Pod): boolean => disruptionOf(pod) === "DeletionByTaintManager";
 
 const evictions: ReadonlySet<string | undefined> = new Set([
@@ -37,5 +37,8 @@ const evictions: ReadonlySet<string | undefined> = new Set([
   "PreemptionByScheduler",
 ]);
 
-/** It had to make room. The kubelet loses its reason `Evicted` when the containers end faster than it writes; the condition may stay. */
+/**
+ * Whether the Pod was evicted. The kubelet loses the reason `Evicted` if the containers exit before it writes the
+ * status, but the condition may remain.
+ */
 export const isEvicted = (pod: Pod): boolean => pod.status?.reason === "Evicted" || evictions.has(disruptionOf(pod));

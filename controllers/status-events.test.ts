@@ -3,7 +3,7 @@ import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.
 import type { RunStatus } from "#api/kinds/run.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
-import { gatesWait, runTrouble, tellTrouble, workflowEnd, workspaceTrouble } from "./status-events.ts";
+import { gatesWait, recordWarning, runWarning, workflowEnd, workspaceWarning } from "./status-events.ts";
 
 const running: RunStatus = { phase: "Running", attempt: 1, assignedPod: "p" };
 
@@ -20,15 +20,15 @@ test.each<[string, RunStatus | undefined, RunStatus, string | undefined]>([
   ["a Run that is new", undefined, { phase: "Pending" }, undefined],
   ["a Run that succeeds", running, { phase: "Succeeded" }, undefined],
 ])("%s", (_sentence, old, status, reason) => {
-  expect(runTrouble(old, status)?.reason).toBe(reason);
+  expect(runWarning(old, status)?.reason).toBe(reason);
 });
 
 test("a workspace is told lost once", () => {
   const bound: PersistentWorkspaceStatus = { phase: "Bound", boundPod: "p" };
   const lost: PersistentWorkspaceStatus = { phase: "Lost", boundPod: "p" };
-  expect(workspaceTrouble(bound, lost)).toEqual({ reason: "WorkspaceLost", message: expect.stringContaining("p") });
-  expect(workspaceTrouble(lost, lost)).toBeUndefined();
-  expect(workspaceTrouble(undefined, bound)).toBeUndefined();
+  expect(workspaceWarning(bound, lost)).toEqual({ reason: "WorkspaceLost", message: expect.stringContaining("p") });
+  expect(workspaceWarning(lost, lost)).toBeUndefined();
+  expect(workspaceWarning(undefined, bound)).toBeUndefined();
 });
 
 const going = { phase: "Running" } as WorkflowRunStatus;
@@ -52,9 +52,9 @@ test("trouble becomes a Warning about the object; none becomes nothing", () => {
   const told: unknown[][] = [];
   const recorder = { event: (...words: unknown[]) => void told.push(words) };
   const run = { metadata: { name: "r", namespace: "n", uid: "u" }, spec: { runtime: "b", source: { inline: "x" } } };
-  tellTrouble(recorder, runs, run, undefined);
-  tellTrouble(undefined, runs, run, { reason: "X", message: "y" });
-  tellTrouble(recorder, runs, run, { reason: "NodeLost", message: "gone" });
+  recordWarning(recorder, runs, run, undefined);
+  recordWarning(undefined, runs, run, { reason: "X", message: "y" });
+  recordWarning(recorder, runs, run, { reason: "NodeLost", message: "gone" });
   const about = { apiVersion: "kruntimes.io/v1alpha1", kind: "Run", name: "r", namespace: "n", uid: "u" };
   expect(told).toEqual([[about, "Warning", "NodeLost", "gone"]]);
 });

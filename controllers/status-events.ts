@@ -9,7 +9,7 @@ import { apiVersionOf } from "#kube/builtin.ts";
 import type { Recorder } from "#kube/ports.ts";
 import type { ResourceType } from "#kube/resource.ts";
 
-/** What a change of status says that people should hear of as a Warning Event; undefined on the happy path. */
+/** A status change that should be reported as a Warning Event. */
 export interface StatusWarning {
   readonly reason: string;
   readonly message: string;
@@ -21,7 +21,7 @@ export interface StatusEvent extends StatusWarning {
 }
 
 /** A Run was taken from its Pod, or ended because its Pod or its Runtime went. */
-export function runTrouble(old: RunStatus | undefined, status: RunStatus): StatusWarning | undefined {
+export function runWarning(old: RunStatus | undefined, status: RunStatus): StatusWarning | undefined {
   if (status.phase === old?.phase || old?.phase === undefined) return undefined;
   if (status.reason !== undefined && status.phase !== "Pending") {
     return { reason: status.reason, message: status.message ?? `the Run is ${status.phase}` };
@@ -37,7 +37,7 @@ export function runTrouble(old: RunStatus | undefined, status: RunStatus): Statu
 }
 
 /** A workspace is lost with its Pod, for ever. */
-export function workspaceTrouble(
+export function workspaceWarning(
   old: PersistentWorkspaceStatus | undefined,
   status: PersistentWorkspaceStatus,
 ): StatusWarning | undefined {
@@ -53,7 +53,7 @@ export function workspaceTrouble(
 /** Ends that a user asked for are no trouble, and no success either. */
 const asked: ReadonlySet<string | undefined> = new Set(["Stopped", "Terminated"]);
 
-/** What is said of a workflow when it ends: one Event, whose reason is how. */
+/** Returns the Event to record when a workflow ends. Its reason describes the outcome. */
 export function workflowEnd(old: WorkflowRunStatus | undefined, status: WorkflowRunStatus): StatusEvent | undefined {
   if (!hasEnded(status.phase) || old?.phase === status.phase) return undefined;
   if (status.phase === "Succeeded")
@@ -62,7 +62,7 @@ export function workflowEnd(old: WorkflowRunStatus | undefined, status: Workflow
   return { type, reason: status.reason ?? "Failed", message: status.message ?? "the workflow failed" };
 }
 
-/** What is said of a workflow when gates begin to wait for somebody: one Event for all, since its phase does not tell. */
+/** Returns one Event for all gates that have started waiting, because the workflow's phase does not show them. */
 export function gatesWait(old: WorkflowRunStatus | undefined, status: WorkflowRunStatus): StatusEvent | undefined {
   const before = new Set(waitingGates(old).map(({ name }) => name));
   const fresh = waitingGates(status).filter(({ name }) => !before.has(name));
@@ -86,17 +86,17 @@ function waitingGates(status: WorkflowRunStatus | undefined) {
 }
 
 /** Emits trouble, if there is any, about an object whose status was just written. */
-export function tellTrouble<T extends KubeObject>(
+export function recordWarning<T extends KubeObject>(
   recorder: Recorder | undefined,
   resource: ResourceType<T>,
   object: T,
-  trouble: StatusWarning | undefined,
+  warning: StatusWarning | undefined,
 ): void {
-  if (trouble !== undefined) tell(recorder, resource, object, { type: "Warning", ...trouble });
+  if (warning !== undefined) recordEvent(recorder, resource, object, { type: "Warning", ...warning });
 }
 
 /** Emits an Event about an object. */
-export function tell<T extends KubeObject>(
+export function recordEvent<T extends KubeObject>(
   recorder: Recorder | undefined,
   resource: ResourceType<T>,
   { metadata: { name, namespace, uid } }: T,

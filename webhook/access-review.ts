@@ -7,13 +7,14 @@ import type { Transport } from "#kube/transport.ts";
 /** How long the API server has for a review, in milliseconds: about two seconds, as the specification has it. */
 export const reviewTimeoutMs = 2000;
 
-/** The one right that a Run in a workspace needs. */
+/** The only permission that is required to create a Run in a workspace. */
 export const useOfWorkspace = { verb: "use", resource: persistentWorkspaces.plural, subresource: "use" } as const;
 
 /**
- * Asks whether somebody may use a workspace.
+ * Checks whether a user may use a workspace.
  *
- * @throws StatusError, TransportError, MalformedAccessReviewError when there is no answer: then nothing is permitted
+ * @throws StatusError, TransportError, MalformedAccessReviewError if there is no valid response, in which case nothing
+ * is permitted
  */
 export function reviewUse(
   transport: Transport,
@@ -23,7 +24,7 @@ export function reviewUse(
   return reviewAccess(transport, requester, { ...workspace, group, version, ...useOfWorkspace }, reviewTimeoutMs);
 }
 
-/** Asks whether somebody may create WorkflowRuns; errors as {@link reviewUse}. */
+/** Checks whether a user may create WorkflowRuns. Throws the same errors as {@link reviewUse}. */
 export function reviewStart(transport: Transport, requester: Requester, namespace: string): Promise<Access> {
   return reviewAccess(
     transport,

@@ -5,7 +5,7 @@ import type { ApiStatus, KubeObject } from "#api/meta.ts";
 import { clip } from "#api/text.ts";
 import { readRequester } from "#kube/requester.ts";
 import { failure } from "#kube/transport.ts";
-import { formFault } from "./form.ts";
+import { schemaError } from "./form.ts";
 import { hasMoreValues } from "./json-values.ts";
 import { isOwnKind, type Review } from "./review.ts";
 import type { Verdict } from "./verdict.ts";
@@ -39,7 +39,7 @@ export const otherSubject: Subject = { operation: "other", kind: "other" };
 
 const operations = ["CREATE", "UPDATE", "DELETE", "CONNECT"];
 
-/** What is asked; `review` is absent for what no rule of ours is about. */
+/** A parsed admission request. `review` is absent if no kruntimes rule applies to the request. */
 export interface Question {
   readonly uid: string;
   /** `CREATE Run`: for logs; at most a line of what the caller says. */
@@ -60,7 +60,7 @@ interface AdmissionRequest {
   readonly userInfo?: unknown;
 }
 
-/** The body is no AdmissionReview. The API server takes such an answer as a failure of the webhook. */
+/** The body is not a valid AdmissionReview. The API server treats the resulting response as a webhook failure. */
 export class MalformedReviewError extends Error {
   override readonly name = "MalformedReviewError";
 }
@@ -94,8 +94,8 @@ export function readReview(body: string): Question {
     ...(requester === undefined ? {} : { requester }),
   };
   // Rules take the lengths of lists for granted, and have much to say about each item.
-  const fault = hasMoreValues(body, usualValues) ? formFault(review) : undefined;
-  if (fault !== undefined) throw new MalformedReviewError(fault);
+  const problem = hasMoreValues(body, usualValues) ? schemaError(review) : undefined;
+  if (problem !== undefined) throw new MalformedReviewError(problem);
   return { ...question, review };
 }
 
@@ -128,7 +128,7 @@ function requestIn(body: string): AdmissionRequest {
 const shown = (value: unknown): string =>
   typeof value === "string" ? clip(value, longestWarning) : Array.isArray(value) ? "list" : typeof value;
 
-/** The answer to a question: admitted, perhaps with warnings, or refused and why. */
+/** Builds the admission response: allowed with optional warnings, or denied with a reason. */
 export function answerTo({ uid, review }: Question, verdict: Verdict): string {
   const response =
     review === undefined || verdict.kind === "admitted"

@@ -6,8 +6,8 @@ export interface WebhookFlags extends ServingFlags {
 }
 
 /**
- * The command line of the webhook, as the chart writes it. With `--client-ca-file` only callers with a certificate of that authority
- * are answered: the API server, when its AdmissionConfiguration gives it one.
+ * Parses the webhook's flags, which the Helm chart sets. With `--client-ca-file`, the webhook only serves clients with
+ * a certificate from that CA. The API server presents one if its AdmissionConfiguration provides it.
  */
 export function parseFlags(args: readonly string[]): WebhookFlags {
   const component = "webhook";

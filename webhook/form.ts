@@ -49,10 +49,10 @@ function validatorOf(kind: Kind): ValidateFunction {
 }
 
 /**
- * What is wrong with the form of what is to be judged; undefined when it has the form that the API server holds it to before it
- * asks. Rules may take that for granted, so this is asked only when one of them could not go on.
+ * Returns why the object does not match its schema, or undefined if it matches. The API server validates the schema
+ * before it calls the webhook, so rules can assume a valid object. This check only runs after a rule has thrown.
  */
-export function formFault({ kind, object, oldObject }: Review): string | undefined {
+export function schemaError({ kind, object, oldObject }: Review): string | undefined {
   for (const [name, value] of Object.entries({ object, oldObject })) {
     if (value === undefined) continue;
     if (isDeeper(value, maxLevels)) return `${name}: lists and objects are nested more than ${maxLevels} levels deep`;

@@ -10,7 +10,7 @@ import {
   readReview,
   type Subject,
 } from "./admission-review.ts";
-import { formFault } from "./form.ts";
+import { schemaError } from "./form.ts";
 import { type ReviewDeps, review } from "./review.ts";
 import { admitted, type Verdict } from "./verdict.ts";
 
@@ -35,8 +35,9 @@ const results: Readonly<Record<Verdict["kind"], Result>> = {
 };
 
 /**
- * Judges objects that are to be written. What cannot be judged is an HTTP error, not an answer: then the failurePolicy
- * of the webhook decides, which knows whether to let pass or not. Only a permission that could not be decided is always refused.
+ * Validates objects before they are written. If a request cannot be evaluated, the handler returns an HTTP error, so
+ * that the webhook's failurePolicy decides whether to admit the object. A permission that could not be checked is
+ * always denied.
  */
 export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler {
   const counts = new Map<string, { readonly labels: Record<string, string>; value: number }>();
@@ -52,8 +53,9 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
   async function judge(question: Question): Promise<HttpAnswer> {
     const verdict = question.review === undefined ? admitted : await review(question.review, deps);
     count(question.about, results[verdict.kind]);
-    if (verdict.kind === "undecided") logger.error("could not check a permission", tell(question, verdict.message));
-    else if (verdict.kind === "forbidden") logger.info("permission denied", tell(question, verdict.message));
+    if (verdict.kind === "undecided")
+      logger.error("could not check a permission", logFields(question, verdict.message));
+    else if (verdict.kind === "forbidden") logger.info("permission denied", logFields(question, verdict.message));
     return { status: 200, type: "application/json", body: answerTo(question, verdict) };
   }
 
@@ -67,9 +69,9 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
       } catch (error) {
         count(question?.about ?? otherSubject, "failed");
         logger.error("an admission review failed", { review: question?.title, error });
-        const fault = faultOfCaller(error, question);
-        const message = fault ?? errorMessage(error);
-        return { status: fault === undefined ? 500 : 400, body: `${message}\n` };
+        const clientError = clientErrorOf(error, question);
+        const message = clientError ?? errorMessage(error);
+        return { status: clientError === undefined ? 500 : 400, body: `${message}\n` };
       } finally {
         seconds += (clock.monotonic() - begun) / 1000;
       }
@@ -92,14 +94,14 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
 }
 
 /** What the caller did wrong, if that is why a review failed. */
-function faultOfCaller(error: unknown, question: Question | undefined): string | undefined {
+function clientErrorOf(error: unknown, question: Question | undefined): string | undefined {
   if (error instanceof MalformedReviewError) return error.message;
   // What JavaScript throws when something is not there, or when there is no end to it.
   const isOfForm = error instanceof TypeError || error instanceof RangeError;
-  return isOfForm && question?.review !== undefined ? formFault(question.review) : undefined;
+  return isOfForm && question?.review !== undefined ? schemaError(question.review) : undefined;
 }
 
-const tell = ({ title, review: asked }: Question, message: string) => ({
+const logFields = ({ title, review: asked }: Question, message: string) => ({
   review: title,
   object: `${asked?.namespace}/${asked?.object.metadata.name ?? ""}`,
   message,

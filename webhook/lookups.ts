@@ -15,7 +15,10 @@ import { type Client, pathOf, type ResourceType } from "#kube/resource.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { reviewStart, reviewUse } from "./access-review.ts";
 
-/** What the rules look up; live, unless it says otherwise, since a cache may be behind the very object that is asked for. */
+/**
+ * The objects that rules look up. Lookups go to the API server unless noted otherwise, because a cache may not have the
+ * requested object yet.
+ */
 export interface Lookups {
   runtime(namespace: string, name: string): Promise<Runtime | undefined>;
   workspace(namespace: string, name: string): Promise<PersistentWorkspace | undefined>;
@@ -40,8 +43,8 @@ export interface Lookups {
 }
 
 /**
- * How long one lookup may take, in milliseconds. With the review, or another one, after it a decision takes at most 3.5 s: less than the 5 s that the
- * API server waits, so that the refusal is ours and says what took so long.
+ * The timeout of one lookup, in milliseconds. Together with a following access review or lookup, a decision takes at
+ * most 3.5 s. The API server waits 5 s, so the webhook can still return its own error, which names the slow request.
  */
 export const lookupTimeoutMs = 1500;
 
@@ -51,7 +54,7 @@ const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=
 /** The version that an API server answers from its own memory (Kubernetes API concepts, resource versions of `get`). */
 const remembered = { resourceVersion: "0" };
 
-/** Looks up by the API, never in a cache of ours. */
+/** Looks up objects through the API server, never in a local cache. */
 export function liveLookups(client: () => Client, clock: Clock): Lookups {
   const read =
     <T extends KubeObject>(resource: ResourceType<T>, how: Pick<ApiRequest, "query" | "accept"> = {}) =>

@@ -29,7 +29,7 @@ const connections = 1200;
 
 const certificateUse: CertificateUse = { of: "the admission webhook", without: "nothing can be created" };
 
-/** `kruntimes webhook`: says no to objects before they are stored. All replicas work. */
+/** `kruntimes webhook`: rejects invalid objects before they are stored. All replicas are active. */
 export async function main(args: readonly string[]): Promise<void> {
   const flags = parseFlags(args);
   const ports = { clock: systemClock, random: systemRandom, logger: createLogger("webhook", flags.logLevel) };

@@ -8,7 +8,7 @@ import { MalformedReviewError, patchingAnswer, type Question, readReview } from 
 
 const removal = [{ op: "remove", path: "/metadata/managedFields" }];
 
-/** Answers `POST /trim`. It refuses nothing. */
+/** Handles `POST /trim`. It never rejects an object. */
 export function trim({ body }: Pick<HttpRequest, "body">): HttpAnswer {
   try {
     const question = readReview(body);

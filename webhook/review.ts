@@ -19,7 +19,7 @@ import { workflowActionErrors } from "./workflow-action.ts";
 import { workflowRunErrors } from "./workflow-run.ts";
 import { judgeUse } from "./workspace-permission.ts";
 
-/** A request to write an object of ours, after its schema was checked. */
+/** A request to write a kruntimes object that has passed schema validation. */
 export interface Review {
   readonly operation: "CREATE" | "UPDATE";
   readonly kind: Kind;

@@ -5,7 +5,10 @@ import { isListed, listedIn, referencesOf } from "#api/references.ts";
 import { unreadable } from "#workflows/artifacts.ts";
 import type { Lookups } from "./lookups.ts";
 
-/** What a Run asks for and its Runtime does not have. A Runtime that is not there yet is nobody's fault: its agents look again. */
+/**
+ * Returns errors for everything that a Run references and its Runtime does not provide. A Runtime that does not exist
+ * yet is not an error, because its agents repeat the check.
+ */
 export async function runtimeErrors(run: Run, namespace: string, lookups: Lookups): Promise<FieldError[]> {
   const asks = referencesOf(run).length > 0 || (run.spec.artifactInputs ?? []).length > 0;
   const runtime = asks ? await lookups.runtime(namespace, run.spec.runtime) : undefined;

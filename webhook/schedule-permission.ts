@@ -5,7 +5,9 @@ import { plainTriggers } from "#workflows/plain/triggers.ts";
 import type { Lookups } from "./lookups.ts";
 import { admitted, type Verdict } from "./verdict.ts";
 
-/** The controller starts what `on.schedule` asks for: who writes such a Workflow has to have the right to start it. */
+/**
+ * The controller creates the runs for `on.schedule`, so a user who writes such a Workflow needs permission to start it.
+ */
 export async function judgeSchedule(
   { spec }: Workflow,
   namespace: string,

@@ -8,8 +8,9 @@ import type { Lookups } from "./lookups.ts";
 import { controllingWorkflowRun } from "./ownership.ts";
 
 /**
- * What is wrong with what a new WorkflowRun refers to. It has to be there and to fit now, because it is frozen at once: what is missing
- * fails the run for good, whereas a refused object can be applied again.
+ * Validates the templates that a new WorkflowRun references. They must exist and be valid now, because they are
+ * snapshotted immediately. A missing template would fail the run permanently, whereas a rejected object can be applied
+ * again.
  */
 export async function workflowRunErrors(
   run: WorkflowRun,

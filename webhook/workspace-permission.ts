@@ -20,13 +20,13 @@ export interface UseOfWorkspace {
 /**
  * Whether a new Run may refer to its workspace. Only admission knows who asks; scheduler and agents trust this decision.
  *
- * P1  nobody is said to ask                             -> undecided
+ * P1  the request has no user                           -> undecided
  * P2  no such workspace                                 -> invalid
  * P3  the workspace belongs to another Runtime          -> invalid
  * P4  the controller, Run and workspace of one live job -> admitted without a review; what the API server remembers is enough
  * P5  the controller, anything else                     -> forbidden without a review, after a look at what is stored
- * P6  everybody else with the right `use`               -> admitted
- * P7  everybody else                                    -> forbidden
+ * P6  any other user with the `use` permission          -> admitted
+ * P7  any other user                                    -> forbidden
  * P8  no answer, or none that can be read               -> undecided
  *
  * The phase of the workspace is no matter of permission: a Run in one that is Pending, Lost or Released is admitted and waits.
@@ -106,8 +106,8 @@ function misfit({ metadata, spec }: PersistentWorkspace, run: Run): Verdict | un
 
 function refused({ username }: Requester, namespace: string, name: string, why: string): Verdict {
   const { verb, resource, subresource } = useOfWorkspace;
-  const right = `the verb "${verb}" on ${resource}/${subresource}`;
-  const message = `user "${username}" may not use PersistentWorkspace ${name} in namespace ${namespace}; this requires ${right}`;
+  const permission = `the verb "${verb}" on ${resource}/${subresource}`;
+  const message = `user "${username}" may not use PersistentWorkspace ${name} in namespace ${namespace}; this requires ${permission}`;
   return {
     kind: "forbidden",
     message: why === "" ? message : `${message}: ${why}`,

@@ -13,7 +13,7 @@ import { memberOf } from "./values.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>> | undefined;
 
-interface Fault {
+interface ArtifactFailure {
   readonly ok: false;
   readonly reason: "ArtifactMissing" | "ArtifactAmbiguous" | "ExpressionFailed";
   readonly message: string;
@@ -22,9 +22,13 @@ interface Fault {
 /** The inputs of each step that takes artifacts, by the name of the step. */
 export type ArtifactInputs =
   | { readonly ok: true; readonly inputs: ReadonlyMap<string, readonly RunArtifactInput[]> }
-  | Fault;
+  | ArtifactFailure;
 
-const fault = (reason: Fault["reason"], message: string): Fault => ({ ok: false, reason, message });
+const failure = (reason: ArtifactFailure["reason"], message: string): ArtifactFailure => ({
+  ok: false,
+  reason,
+  message,
+});
 
 /** Most inputs of a Run. */
 const maxInputs = boundOf(RunSpec.properties.artifactInputs);
@@ -47,7 +51,7 @@ export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues
     }
     if (taken.length > maxInputs) {
       const message = `step "${step.name}" uses ${taken.length} artifacts, but the limit is ${maxInputs}; spread them over several steps`;
-      return fault("ArtifactAmbiguous", message);
+      return failure("ArtifactAmbiguous", message);
     }
     if (taken.length > 0) inputs.set(step.name, taken);
   }
@@ -60,15 +64,15 @@ function resolve(
   step: string,
   jobs: Jobs,
   values: ContextValues,
-): RunArtifactInput[] | Fault {
+): RunArtifactInput[] | ArtifactFailure {
   const known = evaluateTemplate(template, values);
   const wrong = known.ok ? checkArtifactName(known.value)?.message : known.message;
   if (!known.ok || wrong !== undefined)
-    return fault("ExpressionFailed", `${step} needs an artifact from job "${producer}": ${wrong}`);
+    return failure("ExpressionFailed", `${step} needs an artifact from job "${producer}": ${wrong}`);
   const status = memberOf(jobs, producer) ?? { phase: "Waiting" };
   const where = (name: string) => `${step} needs artifact "${name}" from job "${producer}"`;
   if (!isPattern && status.phase !== "Succeeded")
-    return fault("ArtifactMissing", `${where(known.value)}, which did not succeed (${status.phase})`);
+    return failure("ArtifactMissing", `${where(known.value)}, which did not succeed (${status.phase})`);
   const sources = sourcesOf(producer, status, jobs);
   const all = [...new Set(sources.flatMap(({ artifacts }) => Object.keys(artifacts)))].sort();
   const inputs: RunArtifactInput[] = [];
@@ -76,9 +80,12 @@ function resolve(
     const [found, second] = sources.filter((source) => memberOf(source.artifacts, name) !== undefined);
     const ref = memberOf(found?.artifacts, name);
     if (found === undefined || ref === undefined)
-      return fault("ArtifactMissing", `${where(name)}, which did not produce it (available artifacts: ${listOf(all)})`);
+      return failure(
+        "ArtifactMissing",
+        `${where(name)}, which did not produce it (available artifacts: ${listOf(all)})`,
+      );
     if (second !== undefined)
-      return fault(
+      return failure(
         "ArtifactAmbiguous",
         `${where(name)}, but jobs "${found.id}" and "${second.id}" both produced an artifact with that name`,
       );
@@ -101,8 +108,8 @@ export interface StoreOwner {
 }
 
 /**
- * Whether a Runtime can read what another one stored: both name the same place with the same driver. Credentials may differ.
- * Returns why not, or nothing.
+ * Returns why a Runtime cannot read the artifacts of another Runtime, or undefined if it can. Both must use the same
+ * driver and location, but their credentials may differ.
  */
 export function storeMismatch(producer: StoreOwner, consumer: StoreOwner): string | undefined {
   const from = producer.spec.artifactStore;
@@ -115,7 +122,10 @@ export function storeMismatch(producer: StoreOwner, consumer: StoreOwner): strin
   return `Runtimes "${producer.name}" and "${consumer.name}" use different artifact stores: ${a} and ${b}`;
 }
 
-/** Why a Runtime cannot read an artifact, as far as its coordinates tell; undefined when they speak for it. */
+/**
+ * Returns why a Runtime cannot read an artifact, judging by the artifact's location, or undefined if the location
+ * matches.
+ */
 export function unreadable({ driver, location }: ArtifactRef, { name, spec }: StoreOwner): string | undefined {
   const store = spec.artifactStore;
   if (store === undefined) return `Runtime "${name}" has no artifactStore`;
@@ -130,12 +140,12 @@ export function unreadable({ driver, location }: ArtifactRef, { name, spec }: St
 }
 
 /**
- * Checks the stores of all producers of a job against the store of its own Runtime, before its Runs exist. Where instances of a matrix
- * may have different Runtimes, the coordinates of the artifacts have to do.
+ * Compares the artifact stores of a job's producers with the store of the job's Runtime, before any of its Runs exist.
+ * If matrix instances may use different Runtimes, the artifacts' locations are compared instead.
  *
- * @param consumer its own Runtime; one that is not there is nobody's mismatch (its Runs wait for it)
- * @param runtimeOf the Runtime of that name
- * @param inputs the artifacts that it takes
+ * @param consumer the job's Runtime; a missing Runtime is not a mismatch, because its Runs wait for it
+ * @param runtimeOf looks up a Runtime by name
+ * @param inputs the artifacts that the job downloads
  */
 export function checkStores(
   job: JobPlan,

@@ -18,8 +18,8 @@ export interface Belonging {
 }
 
 /**
- * Metadata of a child: the WorkflowRun as its controller, so that it lives as long as that, and the labels by which it is found and
- * by which admission tells our children from objects that only look like them.
+ * Returns the metadata of a child object. The WorkflowRun is its controller, so the child is deleted with it. The
+ * labels are used to find the child, and admission uses them to distinguish real children from lookalikes.
  */
 export function childMeta(name: string, component: string, child: Belonging): NewMeta {
   const { owner, job, jobAttempt, runtime, step } = child;

@@ -36,10 +36,10 @@ export function usedBy(jobs: Jobs): { readonly workflows: readonly string[]; rea
 export type CollectResult = ({ readonly ok: true } & Collected) | { readonly ok: false; readonly errors: FieldError[] };
 
 /**
- * Looks up everything that jobs use, directly and by the Workflows that they use. What is not there is left out: compiling says where it
- * is missed.
+ * Looks up all Workflows and Actions that the jobs use, directly or indirectly. Missing templates are omitted, and the
+ * compiler later reports where they are referenced.
  *
- * @param path of the jobs
+ * @param path the field path of the jobs
  */
 export async function collectTemplates(jobs: Jobs, find: TemplateFinder, path: string): Promise<CollectResult> {
   const workflows = new Map<string, Workflow | undefined>();

@@ -28,10 +28,10 @@ export function* compilingAction(
   const { inputs, errors } = compileInputs(spec.inputs, under(path, "inputs"));
   const scopes = actionScopes([...inputs.keys()], knownSteps(plain, unchecked), Object.keys(spec.env ?? {}));
   const { env, errors: envErrors } = compileEnv(spec.env, () => scopes.env, under(path, "env"));
-  const around = { path, runtime: undefined, scopes: scopes.step, uses: unchecked };
+  const context = { path, runtime: undefined, scopes: scopes.step, uses: unchecked };
   const foreign = spec.steps.flatMap((step, index) => foreignErrors(step, under(path, "steps", index)));
   const { steps, errors: stepErrors } =
-    foreign.length > 0 ? { steps: [], errors: foreign } : yield* compileSteps(plain, around);
+    foreign.length > 0 ? { steps: [], errors: foreign } : yield* compileSteps(plain, context);
   const { texts: outputs, errors: outputErrors } = compileOutputs(spec.outputs, scopes.outputs, under(path, "outputs"));
   const all: FieldError[] = [...formErrors, ...errors, ...envErrors, ...stepErrors, ...outputErrors];
   return all.length > 0 ? { ok: false, errors: all } : { ok: true, plan: { steps, env, inputs, outputs } };

@@ -17,7 +17,7 @@ import type { Uses } from "./uses.ts";
 /** Most steps of a job or an Action. */
 export const maxSteps = boundOf(JobSpec.properties.steps);
 
-/** What the steps of a job or an Action stand in. */
+/** The context in which the steps of a job or an Action are compiled. */
 export interface StepListScope {
   /** Path of the job or of the spec of the Action. */
   readonly path: string;
@@ -30,32 +30,32 @@ export interface StepListScope {
 /** Compiles the steps without their artifacts. */
 export function* compileSteps(
   specs: readonly PlainStep[],
-  around: StepListScope,
+  context: StepListScope,
 ): Work<{ steps: StepPlan[]; errors: FieldError[] }> {
-  const path = under(around.path, "steps");
+  const path = under(context.path, "steps");
   if (specs.length === 0 || specs.length > maxSteps) {
     const message = specs.length === 0 ? "there are no steps" : `there are ${specs.length} steps`;
     return { steps: [], errors: [invalid(path, message, `Specify 1 to ${maxSteps} steps.`)] };
   }
   const errors = checkIdentifiers(
     "step",
-    specs.map(({ id, name, origin }) => [name, under(around.path, ...origin, id === undefined ? "name" : "id")]),
+    specs.map(({ id, name, origin }) => [name, under(context.path, ...origin, id === undefined ? "name" : "id")]),
   );
   const steps: StepPlan[] = [];
   for (const [index, spec] of specs.entries()) {
-    const at = under(around.path, ...spec.origin);
-    const scopes = around.scopes(index, Object.keys(spec.env ?? {}));
-    const { common, errors: faults } = compileCommon(spec, scopes, at);
-    errors.push(...faults);
-    const { env, errors: envFaults } = compileEnv(spec.env, () => scopes.env, under(at, "env"));
-    errors.push(...envFaults);
-    const { work, errors: workFaults } = compileWork(spec, {
+    const at = under(context.path, ...spec.origin);
+    const scopes = context.scopes(index, Object.keys(spec.env ?? {}));
+    const { common, errors: problems } = compileCommon(spec, scopes, at);
+    errors.push(...problems);
+    const { env, errors: envErrors } = compileEnv(spec.env, () => scopes.env, under(at, "env"));
+    errors.push(...envErrors);
+    const { work, errors: workErrors } = compileWork(spec, {
       scopes,
       path: at,
-      runtime: around.runtime,
-      uses: around.uses,
+      runtime: context.runtime,
+      uses: context.uses,
     });
-    errors.push(...workFaults);
+    errors.push(...workErrors);
     steps.push({ name: spec.name, index, path: at, ...common, env, artifacts: [], work });
     yield;
   }

@@ -3,8 +3,8 @@ import { invalid, required } from "#api/validation/rule.ts";
 import type { Scope } from "./expressions/scopes.ts";
 import { compileValue } from "./expressions/value.ts";
 import { type FieldError, under } from "./field-error.ts";
-import { expandMatrix, type MatrixPlan } from "./matrix.ts";
-import type { StrategyPlan } from "./plan.ts";
+import { expandMatrix } from "./matrix.ts";
+import type { MatrixPlan, StrategyPlan } from "./plan.ts";
 
 export interface StrategyResult {
   /** Absent with errors. */

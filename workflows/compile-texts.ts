@@ -9,7 +9,9 @@ import { truthWords } from "./yaml-words.ts";
 
 const noEnv: { env: EnvPlan; errors: readonly FieldError[] } = { env: new Map(), errors: [] };
 
-/** The variables of a workflow, an Action, a job or a step: texts with expressions, numbers and truth values. */
+/**
+ * Compiles the variables of a workflow, Action, job or step. Values are strings with expressions, numbers or booleans.
+ */
 export function compileEnv(
   spec: Readonly<Record<string, unknown>> | undefined,
   scope: () => Scope,
@@ -33,8 +35,8 @@ export function compileEnv(
       const message = `the value has ${text.length} characters, but the limit is ${limits.variableLength}`;
       errors.push(tooLong(at, message, "Store long values in a file."));
     }
-    const { template, errors: faults } = compileTemplate(text, scope(), at, "alone");
-    errors.push(...faults);
+    const { template, errors: problems } = compileTemplate(text, scope(), at, "alone");
+    errors.push(...problems);
     env.set(name, template);
   }
   return { env, errors };
@@ -60,7 +62,7 @@ function nameErrors(name: string, path: string): FieldError[] {
   return [forbidden(path, `${name} is set by the platform`, advice)];
 }
 
-/** The outputs of a job: texts by name. */
+/** Compiles the outputs of a job, which map names to strings. */
 export function compileTexts(
   texts: Readonly<Record<string, string>> | undefined,
   scope: Scope,
@@ -92,8 +94,8 @@ function compileAll(
   const compiled = new Map<string, Template>();
   const errors: FieldError[] = [];
   for (const [name, text, at] of texts) {
-    const { template, errors: faults } = compileTemplate(text, scope, at);
-    errors.push(...faults);
+    const { template, errors: problems } = compileTemplate(text, scope, at);
+    errors.push(...problems);
     compiled.set(name, template);
   }
   return { texts: compiled, errors };

@@ -33,10 +33,10 @@ export function compileWith(
       errors.push(invalid(at, "the value cannot be a list, an object or null", advice));
       continue;
     }
-    const { template, errors: faults } = compileTemplate(String(value), scope, at);
-    errors.push(...faults);
+    const { template, errors: problems } = compileTemplate(String(value), scope, at);
+    errors.push(...problems);
     compiled.set(name, template);
-    if (declared === undefined || template.expressions.length > 0 || faults.length > 0) continue;
+    if (declared === undefined || template.expressions.length > 0 || problems.length > 0) continue;
     const converted = convertInput(value, declared);
     if (!converted.ok) errors.push(invalid(at, converted.message, converted.advice));
   }

@@ -42,8 +42,8 @@ export function compilingWorkflow(spec: Spec, where: Where = { path: "spec" }): 
 }
 
 /**
- * What is wrong with a workflow, for admission. Actions and Workflows that `where.templates` does not have may come later, so what is
- * said about them is taken as right.
+ * Returns the errors of a workflow, for admission. Actions and Workflows that are missing from `where.templates` may be
+ * created later, so references to them are assumed to be valid.
  */
 export function workflowErrors(spec: Spec, where: Where = { path: "spec" }): readonly FieldError[] {
   return finish(findingErrors(spec, where));
@@ -83,13 +83,13 @@ function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowP
   errors.push(
     ...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(where.path, "on", "schedule", at))),
   );
-  const around = { jobs, graph, inputs: inputNames, variables: [...env.keys()], uses, where };
+  const context = { jobs, graph, inputs: inputNames, variables: [...env.keys()], uses, where };
   const plans = new Map<string, JobPlan>();
   for (const id of graph.order) {
     const job = jobs[id];
     if (job === undefined) continue;
-    const { plan, errors: faults } = yield* compileJob(id, job, around);
-    errors.push(...faults);
+    const { plan, errors: problems } = yield* compileJob(id, job, context);
+    errors.push(...problems);
     plans.set(id, plan);
   }
   const { texts: outputs, errors: outputErrors } = compileOutputs(

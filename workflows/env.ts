@@ -18,9 +18,9 @@ export type EnvResult =
   | { readonly ok: false; readonly message: string };
 
 /**
- * The variables of an `env`, over those of what is around it: the workflow, then the job, then the step, as on GitHub.
+ * Evaluates an `env`. As on GitHub, a step overrides its job, and a job overrides its workflow.
  *
- * @param outer variables that stand as long as none of the same name comes
+ * @param outer inherited variables, which apply unless they are overridden
  */
 export function evaluateEnv(plan: EnvPlan, values: ContextValues, outer: Env = {}): EnvResult {
   if (plan.size === 0) return { ok: true, env: outer };
@@ -70,8 +70,8 @@ export function scriptVariables(script: Script, values: ContextValues, env: Env)
     return undefined;
   };
   for (const [name, value] of Object.entries(env)) {
-    const fault = add(name, value, `variable "${name}"`);
-    if (fault !== undefined) return { ok: false, message: fault };
+    const error = add(name, value, `variable "${name}"`);
+    if (error !== undefined) return { ok: false, message: error };
   }
   for (const { name, expression, words } of script.variables) {
     const secret = secretOf(expression, values);
@@ -84,8 +84,8 @@ export function scriptVariables(script: Script, values: ContextValues, env: Env)
     const what = `\`${expression.source.trim()}\``;
     const encoded = words === undefined ? result : encodeWords(result.value, words);
     if (!encoded.ok) return { ok: false, message: `${what}: ${encoded.message}` };
-    const fault = add(name, encoded.value, what);
-    if (fault !== undefined) return { ok: false, message: fault };
+    const error = add(name, encoded.value, what);
+    if (error !== undefined) return { ok: false, message: error };
   }
   if (variables.length > maxVariables) {
     const message = `there are ${variables.length} variables, including those generated for expressions, but the limit is ${maxVariables}`;

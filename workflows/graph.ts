@@ -23,10 +23,10 @@ export interface GraphResult {
 }
 
 /**
- * The graph of `needs`. Errors: a need that is no job, is the job itself, stands there twice, or closes a cycle (the message
- * prints the way around).
+ * Builds the graph of `needs`. Reports an error for a need that is unknown, is the job itself, is listed twice, or
+ * creates a cycle. The message for a cycle lists its jobs.
  *
- * @param path of the map of jobs, e.g. `spec.jobs`
+ * @param path the field path of the jobs, e.g. `spec.jobs`
  */
 export function buildGraph(jobs: Readonly<Record<string, GraphJob>>, path: string): GraphResult {
   const ids = Object.keys(jobs);

@@ -8,8 +8,8 @@ import { stepKind } from "./steps/kinds.ts";
 
 /** Whether anything of a job but its matrix uses one of these inputs; variables of the workflow are part of every job with steps. */
 export function usesInputs(plan: Pick<WorkflowPlan, "env">, job: JobPlan, names: ReadonlySet<string>): boolean {
-  const around = jobKind(job.work).inheritsEnv ? inEnv(plan.env) : [];
-  return anyUses([...around, ...inJob(job)], names);
+  const inherited = jobKind(job.work).inheritsEnv ? inEnv(plan.env) : [];
+  return anyUses([...inherited, ...inJob(job)], names);
 }
 
 /** Whether the outputs of the workflow use one of these inputs. */

@@ -125,11 +125,12 @@ export type InputsResult =
   | { readonly ok: false; readonly errors: readonly FieldError[] };
 
 /**
- * The context `inputs`: the given values as the declared types have them, and the defaults of the others.
+ * Builds the `inputs` context: the given values converted to their declared types, and defaults for the remaining
+ * inputs.
  *
- * @param given by name, e.g. `spec.inputs` of a WorkflowRun or the texts of `with`
- * @param used what declares the inputs, for messages: `Workflow "ci"`
- * @param path of the given values
+ * @param given the values by name, e.g. `spec.inputs` of a WorkflowRun or the strings in `with`
+ * @param used the object that declares the inputs, for messages: `Workflow "ci"`
+ * @param path the field path of the given values
  */
 export function inputValues(
   inputs: ReadonlyMap<string, InputPlan>,

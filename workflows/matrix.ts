@@ -2,26 +2,11 @@ import { toData } from "./expressions/data.ts";
 import { isEqual } from "./expressions/equal.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
 import { same } from "./expressions/shape.ts";
-import { evaluateValueTemplate, type ValueTemplate } from "./expressions/value.ts";
-import type { JobPlan, WorkflowPlan } from "./plan.ts";
+import { evaluateValueTemplate } from "./expressions/value.ts";
+import type { JobPlan, MatrixInstance, MatrixPlan, WorkflowPlan } from "./plan.ts";
 
 /** Most instances of a job, as on GitHub. */
 export const maxInstances = 256;
-
-/** One combination of the values of a matrix. */
-export interface MatrixInstance {
-  /** Key in `status.jobs`: `<job>.<index>`. Ids of jobs have no dot, and label values may have one. */
-  readonly key: string;
-  /** From 0, in GitHub's order. */
-  readonly index: number;
-  /** The context `matrix`. */
-  readonly values: Readonly<Record<string, unknown>>;
-}
-
-/** The instances of a job, or the value that they follow from once the needs of the job have ended. */
-export type MatrixPlan =
-  | { readonly kind: "static"; readonly instances: readonly MatrixInstance[] }
-  | { readonly kind: "dynamic"; readonly value: ValueTemplate };
 
 export type Instances =
   | { readonly ok: true; readonly instances: readonly MatrixInstance[] }

@@ -19,9 +19,9 @@ export type ParsedSelector =
   | { readonly ok: false; readonly message: string };
 
 /**
- * Reads a node field selector: the syntax of Kubernetes field selectors, `FIELD=VALUE`, `==` or `!=`, with a comma between terms, all
- * of which must hold. In a value `\`, `,` and `=` stand behind a backslash. An unknown field is an error: compared as empty, a typo in
- * a `!=` would match everything.
+ * Parses a node field selector. The syntax is the same as for Kubernetes field selectors: comma-separated `FIELD=VALUE`
+ * terms, with `=`, `==` or `!=`, all of which must match. In a value, `\`, `,` and `=` are escaped with a backslash. An
+ * unknown field is an error, because a mistyped field in a `!=` term would otherwise match everything.
  */
 export function parseNodeFieldSelector(text: string): ParsedSelector {
   const terms: Term[] = [];

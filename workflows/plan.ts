@@ -1,8 +1,8 @@
 import type { FieldError } from "#api/field-error.ts";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
+import type { ValueTemplate } from "./expressions/value.ts";
 import type { InputPlan } from "./inputs.ts";
-import type { MatrixPlan } from "./matrix.ts";
 import type { ArtifactReference } from "./references.ts";
 import type { Language } from "./script/language.ts";
 
@@ -85,6 +85,21 @@ export interface StepPlan {
   readonly work: ScriptWork | GateWork | ActionWork;
 }
 
+/** One combination of the values of a matrix. */
+export interface MatrixInstance {
+  /** Key in `status.jobs`: `<job>.<index>`. Ids of jobs have no dot, and label values may have one. */
+  readonly key: string;
+  /** From 0, in GitHub's order. */
+  readonly index: number;
+  /** The context `matrix`. */
+  readonly values: Readonly<Record<string, unknown>>;
+}
+
+/** The instances of a job, or the value that they follow from once the needs of the job have ended. */
+export type MatrixPlan =
+  | { readonly kind: "static"; readonly instances: readonly MatrixInstance[] }
+  | { readonly kind: "dynamic"; readonly value: ValueTemplate };
+
 /** Several instances of a job. */
 export interface StrategyPlan {
   readonly matrix: MatrixPlan;
@@ -94,7 +109,7 @@ export interface StrategyPlan {
   readonly failFast: boolean;
 }
 
-/** A job with steps of its own. */
+/** A job that has steps, as opposed to a job that calls a Workflow. */
 export interface StepsWork {
   readonly kind: "steps";
   /** Name of the Runtime that runs the steps; with expressions each instance of a matrix may have another one. */
@@ -184,7 +199,7 @@ export interface Where {
 
 // What every kind of work has an answer to stands in its record, in jobs/ and steps/. These are for who wants one kind only.
 
-/** The work of a job with steps of its own. */
+/** Returns the work of a job that has steps. */
 export const chainOf = ({ work }: Pick<JobPlan, "work">): StepsWork | undefined =>
   work.kind === "steps" ? work : undefined;
 

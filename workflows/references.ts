@@ -31,11 +31,11 @@ export function parseArtifactReference(from: string): { job: string; name?: stri
 }
 
 /**
- * The artifacts that a step takes, checked as far as the spec tells: the form, the producing job (a direct need with steps of
- * its own), the destination, no two at one place.
+ * Validates the artifacts that a step downloads, as far as the spec allows: the syntax, the producing job (a direct
+ * need that has steps), and the destinations, which must not overlap.
  *
- * @param path of the step, e.g. `spec.jobs.deploy.steps[0]`
- * @param scope what expressions in the names of the artifacts see
+ * @param path the field path of the step, e.g. `spec.jobs.deploy.steps[0]`
+ * @param scope the scope of expressions in artifact names
  */
 export function checkArtifacts(
   step: StepSpec,
@@ -58,8 +58,8 @@ export function checkArtifacts(
     } else {
       const isPattern = source.name === undefined;
       const field = `${at}.${isPattern ? "pattern" : "from"}`;
-      const { template, errors: faults } = compileTemplate(source.name ?? pattern ?? "*", scope, field);
-      errors.push(...faults);
+      const { template, errors: problems } = compileTemplate(source.name ?? pattern ?? "*", scope, field);
+      errors.push(...problems);
       references.push({ job: source.job, name: template, path: destination, ...(isPattern && { isPattern }) });
     }
     const violation = checkDestination(destination);

@@ -42,24 +42,24 @@ export type RetrySet =
   | { readonly ok: false; readonly message: string };
 
 /**
- * The jobs that run again, by id, in the order of the graph: those that did not succeed or never ran, as far as the selector means
- * them, those that use an input that has another value now, jobs that clean up, and everything that waits for one of these, since it
- * may have used their results. An instance of a matrix is told by its values: a matrix that uses such an input, and nothing else of its
- * job does, keeps those that it still has.
+ * Returns the jobs to rerun, by ID and in graph order. These are the jobs that match the selector and did not succeed
+ * or never ran, jobs that use a changed input, cleanup jobs, and all jobs that depend on any of them, because they may
+ * have used their results. A matrix instance is identified by its values. If only the matrix of a job uses a changed
+ * input, the instances that remain in the matrix are kept.
  */
 export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): RetrySet {
   const set = new Map<string, Rerun>();
   const wrong = new Map<string, string>();
   for (const [id, job] of plan.jobs) {
     const rerun = chosenOf(plan, job, jobs, choice);
-    if (typeof rerun === "object" && "fault" in rerun) wrong.set(id, rerun.fault);
+    if (typeof rerun === "object" && "error" in rerun) wrong.set(id, rerun.error);
     else if (rerun !== undefined) set.set(id, rerun);
   }
   if (set.size > 0) for (const [id, job] of plan.jobs) if (job.if?.asksStatus === true) set.set(id, "all");
   // Every job comes after those that it needs.
-  for (const [id, job] of plan.jobs) if (isBehind(job, set)) set.set(id, "all");
-  const fault = [...wrong].find(([id]) => set.get(id) !== "all");
-  if (fault !== undefined) return { ok: false, message: fault[1] };
+  for (const [id, job] of plan.jobs) if (dependsOnRerun(job, set)) set.set(id, "all");
+  const error = [...wrong].find(([id]) => set.get(id) !== "all");
+  if (error !== undefined) return { ok: false, message: error[1] };
   return { ok: true, set: new Map(plan.order.flatMap((id) => entryOf(set, id))) };
 }
 
@@ -68,7 +68,7 @@ function entryOf(set: ReadonlyMap<string, Rerun>, id: string): [string, Rerun][]
   return rerun === undefined ? [] : [[id, rerun]];
 }
 
-const isBehind = ({ needs }: JobPlan, set: ReadonlyMap<string, Rerun>) => needs.some((need) => set.has(need));
+const dependsOnRerun = ({ needs }: JobPlan, set: ReadonlyMap<string, Rerun>) => needs.some((need) => set.has(need));
 
 /** Ids of the instances of a job with a matrix as its status lists them. */
 export function instanceKeys(jobs: Jobs, id: string): string[] {
@@ -81,7 +81,7 @@ function chosenOf(
   job: JobPlan,
   jobs: Jobs,
   choice: RetryChoice,
-): Rerun | { readonly fault: string } | undefined {
+): Rerun | { readonly error: string } | undefined {
   const { override } = choice;
   if (override !== undefined && usesInputs(plan, job, override.changed)) return "all";
   const hasOther = override !== undefined && matrixUsesInputs(job, override.changed);
@@ -97,8 +97,8 @@ function chosenOf(
   }
   const known = instancesOf(job.id, job.strategy.matrix, headValues(job, jobs, override.values));
   if (!known.ok) {
-    const place = ["strategy", "matrix", ...known.path].join(".");
-    return { fault: `${place} of job "${job.id}": ${known.message}; ${known.advice}` };
+    const fieldPath = ["strategy", "matrix", ...known.path].join(".");
+    return { error: `${fieldPath} of job "${job.id}": ${known.message}; ${known.advice}` };
   }
   const left = new Set(keys);
   const placed = known.instances.map(({ values }): Placed => {

@@ -18,11 +18,17 @@ export const namedLike = (text: string): string =>
     .join("-")
     .slice(0, 63);
 
-/** What `runs-on` or the image of `container` means; a text with expressions stays until they have values. */
+/**
+ * Resolves `runs-on` or the image of `container` to a Runtime name. A string with expressions is returned unchanged
+ * until they can be evaluated.
+ */
 export const runtimeFor = (text: string, isImage: boolean): string =>
   !text.includes("${{") && (isImage || /^(ubuntu|macos|windows)-\d/.test(text)) ? namedLike(text) : text;
 
-/** The Runtime of a job as a file has it, which nobody may have checked; undefined where an expression chooses it. */
+/**
+ * Returns the Runtime of a job from a file that may not have been validated, or undefined if an expression selects the
+ * Runtime.
+ */
 export function writtenRuntime(job: unknown): string | undefined {
   const { container, "runs-on": runsOn } = isMap(job) ? job : ({} as Map_);
   const text = (isMap(container) ? container.image : container) ?? runsOn;

@@ -76,7 +76,10 @@ export type SnapshotResult =
   /** The object is somebody else's, or nothing that this version can read. */
   | { readonly ok: false; readonly message: string };
 
-/** Reads a snapshot back. Its owner and its form are checked: a run must never execute what somebody else put in its place. */
+/**
+ * Reads a snapshot, and validates its owner and its schema. A run must never execute a snapshot that another user has
+ * substituted.
+ */
 export function readSnapshot(revision: New<ControllerRevision>, owner: WorkflowRun): SnapshotResult {
   const { name } = revision.metadata;
   if (!isChildOf(revision, owner)) {

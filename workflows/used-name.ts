@@ -23,7 +23,7 @@ const foreign: readonly (readonly [form: RegExp, message: string, advice: string
   ],
 ];
 
-/** Checks the name after `uses`: that of an Action or Workflow of the same namespace. */
+/** Validates the value of `uses`, which must be the name of an Action or Workflow in the same namespace. */
 export function checkUsedName(kind: "Action" | "Workflow", name: string, path: string): FieldError[] {
   const known = foreign.find(([form]) => form.test(name));
   if (known !== undefined) return [invalid(path, `"${name}": ${known[1]}`, known[2])];

@@ -5,8 +5,8 @@ import type { FieldError } from "./field-error.ts";
 import type { ActionPlan, WorkflowPlan } from "./plan.ts";
 
 /**
- * Levels of Workflows that use each other, the one at the top included. Each level is a WorkflowRun of its own, which somebody has to
- * find their way through.
+ * The maximum nesting depth of Workflows, including the top level. Each level is a separate WorkflowRun that users have
+ * to navigate.
  */
 export const maxLevels = 4;
 
@@ -25,7 +25,7 @@ export interface Uses {
   prepare(jobs: Readonly<Record<string, JobSpec>>): Work<void>;
 }
 
-/** For steps that use nothing: those of Actions. */
+/** For the steps of an Action, which cannot have `uses`. */
 export const unchecked: Uses = {
   action: () => ({ kind: "unchecked" }),
   workflow: () => ({ kind: "unchecked" }),

@@ -10,7 +10,7 @@ type Jobs = Readonly<Record<string, JobStatus>> | undefined;
 /** How a job or a step ended, in GitHub's words. */
 export type Result = "success" | "failure" | "cancelled" | "skipped";
 
-/** What a job or step came to by itself: `outcome` of a step. Undefined while it has not ended. */
+/** Returns the `outcome` of a job or step, before `continue-on-error` is applied, or undefined if it has not ended. */
 export function outcomeOf({ phase }: Pick<JobStatus | StepStatus, "phase">): Result | undefined {
   switch (phase) {
     case "Succeeded":
@@ -48,7 +48,7 @@ export function runValues(run: WorkflowRun, inputs: RunValues["inputs"]): RunVal
 }
 
 /** The context `run` with why the run ends, or will end, badly. Few ask for it, so the jobs are gone through when somebody does. */
-function withTrouble(run: RunValues["run"], jobs: Jobs): RunValues["run"] {
+function withFailure(run: RunValues["run"], jobs: Jobs): RunValues["run"] {
   if (jobs === undefined || run.reason !== "") return run;
   return {
     ...run,
@@ -61,7 +61,7 @@ function withTrouble(run: RunValues["run"], jobs: Jobs): RunValues["run"] {
   };
 }
 
-/** The place of a job among the instances of its matrix. */
+/** The position of a job among the instances of its matrix. */
 export interface Instance {
   /** Id of the job with the matrix. */
   readonly job: string;
@@ -78,7 +78,7 @@ export interface Instance {
  */
 export function headValues(job: JobPlan, jobs: Jobs, run: RunValues, instance?: Instance): ContextValues {
   const needs = jobValues(job.needs, jobs);
-  const known = { ...run, run: withTrouble(run.run, jobs), needs, jobs: needs };
+  const known = { ...run, run: withFailure(run.run, jobs), needs, jobs: needs };
   if (instance === undefined) return known;
   const { failFast = true, maxParallel = instance.total } = job.strategy ?? {};
   const strategy = {

@@ -8,11 +8,11 @@ export const truthWords: ReadonlyMap<string, readonly string[]> = new Map([
 export const isTruthWord = (word: string): boolean => [...truthWords.values()].flat().includes(word.toLowerCase());
 
 /**
- * Why a name that somebody has declared is not found: without quotes its key was read as a truth value.
+ * Explains why a declared name is not found if YAML read its unquoted key as a boolean.
  *
- * @param name that is looked for
- * @param declared names that are there
- * @returns a sentence; undefined when it has another cause
+ * @param name the name that was looked up
+ * @param declared the declared names
+ * @returns a sentence of advice, or undefined if the cause is something else
  */
 export function quotesAdvice(name: string, declared: readonly string[]): string | undefined {
   for (const [key, words] of truthWords) {

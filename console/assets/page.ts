@@ -1,6 +1,9 @@
 import type { BuiltPage } from "./build-page.ts";
 
-/** The page: in a checkout built from its sources at each start. `npm run build` puts the built one in the place of this module. */
+/**
+ * Returns the files of the web page. In a checkout they are built from source at each start. `npm run build` replaces
+ * this module with the prebuilt files.
+ */
 export async function page(): Promise<BuiltPage["files"]> {
   const { buildPage } = await import("./build-page.ts");
   return (await buildPage()).files;

@@ -10,7 +10,7 @@ import { ArtifactNotReadableError, createArtifacts } from "#sdk/artifacts/artifa
 import type { DownloadFiles, PartialFile } from "#sdk/artifacts/download.ts";
 import { type Caller, type CallerOf, whenAccessEnds } from "./authentication.ts";
 import { notLoggedIn } from "./login.ts";
-import { mayCaller, reviewPeriodically, type Wish } from "./rights.ts";
+import { mayCaller, type ResourceAttributes, reviewPeriodically } from "./rights.ts";
 import type { UserLimits } from "./user-limits.ts";
 
 interface ArtifactPath {
@@ -20,7 +20,7 @@ interface ArtifactPath {
   readonly "*": string;
 }
 
-/** Artifacts go through to the browser as they come from the Pod, with the caller's own rights. */
+/** Streams artifacts from the Pod to the browser, using the caller's permissions. */
 export function addArtifactRoutes(
   app: FastifyInstance,
   callerOf: CallerOf,
@@ -65,15 +65,23 @@ export function addArtifactRoutes(
 }
 
 /** Which verb port forwarding needs depends on the version of Kubernetes, so the download keeps requiring those that the user has now. */
-async function permissionsInUse(client: Client, { resource, namespace, name }: ArtifactPath): Promise<Wish[]> {
+async function permissionsInUse(
+  client: Client,
+  { resource, namespace, name }: ArtifactPath,
+): Promise<ResourceAttributes[]> {
   const portForward = { group: "", resource: "pods", subresource: "portforward", namespace };
   const candidates = ["get", "create"].map((verb) => ({ ...portForward, verb }));
-  const allowed = await Promise.all(candidates.map((wish) => mayCaller(client, wish)));
+  const allowed = await Promise.all(candidates.map((permission) => mayCaller(client, permission)));
   return [{ verb: "get", group: runs.group, resource, namespace, name }, ...candidates.filter((_, at) => allowed[at])];
 }
 
-function whileAuthorized(caller: Caller, wishes: readonly Wish[], clock: Clock, end: (error: Error) => void): Cancel {
-  const cancelReview = reviewPeriodically({ client: caller.client, clock }, wishes, end);
+function whileAuthorized(
+  caller: Caller,
+  permissions: readonly ResourceAttributes[],
+  clock: Clock,
+  end: (error: Error) => void,
+): Cancel {
+  const cancelReview = reviewPeriodically({ client: caller.client, clock }, permissions, end);
   const cancelExpiry = whenAccessEnds(caller, caller.login.expiresAt, clock, () => end(notLoggedIn()));
   return () => {
     cancelReview();

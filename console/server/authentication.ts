@@ -30,7 +30,7 @@ export function authenticator(cookies: LoginCookies, door: Authenticator, clock:
   };
 }
 
-/** The reason tells the page whether refreshing the token can help. */
+/** The page uses the reason to decide whether refreshing the token can help. */
 export function tokenExpired({ refreshAt }: Login): StatusError {
   const reason = refreshAt === undefined ? "Unauthorized" : tokenExpiredReason;
   return new StatusError(failure(401, reason, "your token has expired; log in again"));

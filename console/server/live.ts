@@ -59,8 +59,8 @@ export class Live {
     );
   }
 
-  /** Takes a message. @throws RangeError when it is none of ours */
-  heard(text: string): void {
+  /** Handles a message from the page. @throws RangeError if the message is invalid */
+  onMessage(text: string): void {
     const ask = parseAsk(text);
     const { id } = ask;
     if ("end" in ask) {
@@ -70,7 +70,7 @@ export class Live {
     if (this.#topics.has(id)) throw new RangeError(`subscription ${id} already exists`);
     if (this.#topics.size >= maxTopics) {
       const message = `a page can have at most ${maxTopics} watches and log streams open; close some of them`;
-      this.#tell({ id, error: failure(429, "TooManyRequests", message) });
+      this.#sendMessage({ id, error: failure(429, "TooManyRequests", message) });
       return;
     }
     const over = new AbortController();
@@ -93,14 +93,14 @@ export class Live {
 
   #fail(id: number, error: ApiStatus): void {
     this.#end(id);
-    this.#tell({ id, error });
+    this.#sendMessage({ id, error });
   }
 
   async #watch(id: number, selection: Selection, signal: AbortSignal): Promise<void> {
     const { caller, watches } = this.#deps;
     const leave: Cancel = await watches.join(caller.client, selection, (changes) => {
       if (signal.aborted) return;
-      if (changes.error === undefined) this.#tell({ id, ...changes });
+      if (changes.error === undefined) this.#sendMessage({ id, ...changes });
       else this.#fail(id, changes.error);
     });
     if (signal.aborted) leave();
@@ -137,11 +137,11 @@ export class Live {
     }
     if (signal.aborted) return;
     this.#end(id);
-    this.#tell({ id, end: true });
+    this.#sendMessage({ id, end: true });
   }
 
-  #tell(told: ServerMessage): void {
-    void this.#page.send(JSON.stringify(told));
+  #sendMessage(message: ServerMessage): void {
+    void this.#page.send(JSON.stringify(message));
   }
 }
 

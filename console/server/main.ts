@@ -18,7 +18,10 @@ import { serveConsole } from "./server.ts";
 import { SingleSignOn } from "./single-sign-on.ts";
 import { trustingFetch } from "./trusting-fetch.ts";
 
-/** `kruntimes console`: the console for everybody who has a token of the cluster. It has no rights of its own. All replicas work. */
+/**
+ * `kruntimes console`: serves the console to any user with a cluster token. The console itself has no permissions, and
+ * all replicas are active.
+ */
 export async function main(args: readonly string[]): Promise<void> {
   const flags = parseFlags(args);
   const ports = { clock: systemClock, random: systemRandom, logger: createLogger("console", flags.logLevel) };

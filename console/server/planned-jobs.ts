@@ -10,8 +10,9 @@ import { readSnapshot } from "#workflows/snapshot.ts";
 import type { PlannedJob } from "../protocol.ts";
 
 /**
- * The jobs of a WorkflowRun as they were defined when it began: its own, or those of the frozen copy of its Workflow. Who may not
- * read the copy gets the Workflow of today, and who may not read that either gets none.
+ * Returns the jobs of a WorkflowRun as they were defined when it started: its inline jobs, or the jobs in the snapshot
+ * of its Workflow. A user who cannot read the snapshot gets the jobs of the current Workflow. A user who cannot read
+ * either gets none.
  */
 export async function plannedJobs(client: Client, namespace: string, name: string): Promise<PlannedJob[]> {
   const run = await client.of(workflowRuns).get({ namespace, name });

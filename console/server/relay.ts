@@ -1,7 +1,7 @@
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
 
-/** Somebody with whose rights a shared watch may be held. */
+/** A viewer whose permissions can be used for a shared watch. */
 export interface Holder {
   readonly transport: Transport;
   /** Told when the cluster refuses a request that was made with these rights. */
@@ -9,8 +9,8 @@ export interface Holder {
 }
 
 /**
- * A transport whose requests are made with the rights of one of those who look. When that one goes, what is open is closed, and
- * whoever asks again is served with the rights of another.
+ * A transport that makes requests with the permissions of one of the current viewers. When that viewer leaves, open
+ * requests are closed, and the next request uses the permissions of another viewer.
  */
 export class Relay implements Transport {
   readonly #holders = new Set<Holder>();

@@ -5,7 +5,7 @@ import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns, wo
 import { events, pods } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import type { Selection, Watchable } from "../protocol.ts";
-import type { Wish } from "./rights.ts";
+import type { ResourceAttributes } from "./rights.ts";
 
 const resources: Readonly<Record<Watchable, ResourceType<KubeObject>>> = {
   workflowruns: workflowRuns,
@@ -20,14 +20,17 @@ const resources: Readonly<Record<Watchable, ResourceType<KubeObject>>> = {
 
 export const resourceOf = (name: Watchable): ResourceType<KubeObject> => resources[name];
 
-/** What the cluster has to allow to whoever wants to look. */
-export function rightsFor({ resource, namespace, name }: Selection): Wish[] {
+/** Returns the permissions that a user needs to watch a selection. */
+export function permissionsFor({ resource, namespace, name }: Selection): ResourceAttributes[] {
   const { group, plural } = resourceOf(resource);
   const where = { group, resource: plural, ...(namespace && { namespace }), ...(name && { name }) };
   return ["list", "watch"].map((verb) => ({ ...where, verb }));
 }
 
-/** What lists show of an object, in its own form: jobs, scripts and outputs make most of its size, and nobody reads them there. */
+/**
+ * Trims an object to the fields that lists show. Jobs, scripts and outputs make up most of its size, and lists do not
+ * use them.
+ */
 export function shown(resource: Watchable, object: KubeObject): KubeObject {
   const { annotations: _, ...metadata } = object.metadata;
   if (resource === "workflowruns") {

@@ -5,7 +5,7 @@ import type { Client, ResourceType } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 
 /** authorization.k8s.io/v1 ResourceAttributes. */
-export interface Wish {
+export interface ResourceAttributes {
   readonly verb: string;
   readonly group: string;
   readonly resource: string;
@@ -15,7 +15,7 @@ export interface Wish {
 }
 
 interface AccessReview extends KubeObject {
-  readonly spec: { readonly resourceAttributes: Wish };
+  readonly spec: { readonly resourceAttributes: ResourceAttributes };
   readonly status?: { readonly allowed?: boolean; readonly reason?: string };
 }
 
@@ -28,15 +28,15 @@ const accessReviews: ResourceType<AccessReview> = {
 };
 
 /** Whether the cluster lets the caller do something. Everybody who is logged in may ask that about themselves. */
-export async function mayCaller(client: Client, wish: Wish): Promise<boolean> {
+export async function mayCaller(client: Client, permission: ResourceAttributes): Promise<boolean> {
   // It has no name, and is not kept.
-  const review = { metadata: {} as ObjectMeta, spec: { resourceAttributes: wish } };
+  const review = { metadata: {} as ObjectMeta, spec: { resourceAttributes: permission } };
   return (await client.of(accessReviews).create(review)).status?.allowed === true;
 }
 
 /** @throws StatusError 403, in the words of the API server, when the caller may not do all of it */
-export async function requireRights(client: Client, wishes: readonly Wish[]): Promise<void> {
-  const denied = await firstDenied(client, wishes);
+export async function requirePermissions(client: Client, permissions: readonly ResourceAttributes[]): Promise<void> {
+  const denied = await firstDenied(client, permissions);
   if (denied !== undefined)
     throw new StatusError(failure(403, "Forbidden", `you do not have permission to ${describe(denied)}`));
 }
@@ -52,12 +52,12 @@ export const reviewMs = 300_000;
  */
 export function reviewPeriodically(
   { client, clock }: { readonly client: Client; readonly clock: Clock },
-  wishes: readonly Wish[],
+  permissions: readonly ResourceAttributes[],
   end: (error: StatusError) => void,
 ): Cancel {
   let isCancelled = false;
   const review = async () => {
-    const error = await firstDenied(client, wishes).then((denied) => denied && revoked(denied), reviewFailed);
+    const error = await firstDenied(client, permissions).then((denied) => denied && revoked(denied), reviewFailed);
     if (isCancelled) return;
     if (error === undefined) cancelTimer = clock.after(reviewMs, review);
     else end(error);
@@ -69,13 +69,16 @@ export function reviewPeriodically(
   };
 }
 
-async function firstDenied(client: Client, wishes: readonly Wish[]): Promise<Wish | undefined> {
-  const answers = await Promise.all(wishes.map((wish) => mayCaller(client, wish)));
-  return wishes[answers.indexOf(false)];
+async function firstDenied(
+  client: Client,
+  permissions: readonly ResourceAttributes[],
+): Promise<ResourceAttributes | undefined> {
+  const answers = await Promise.all(permissions.map((permission) => mayCaller(client, permission)));
+  return permissions[answers.indexOf(false)];
 }
 
-const revoked = (wish: Wish): StatusError =>
-  new StatusError(failure(403, "Forbidden", `your permission to ${describe(wish)} was revoked`));
+const revoked = (permission: ResourceAttributes): StatusError =>
+  new StatusError(failure(403, "Forbidden", `your permission to ${describe(permission)} was revoked`));
 
 function reviewFailed(cause: unknown): StatusError {
   if (cause instanceof StatusError && (cause.code === 401 || cause.code === 403)) return cause;
@@ -83,7 +86,7 @@ function reviewFailed(cause: unknown): StatusError {
   return new StatusError(failure(503, "ServiceUnavailable", message), undefined, { cause });
 }
 
-function describe({ verb, resource, subresource, group, namespace }: Wish): string {
+function describe({ verb, resource, subresource, group, namespace }: ResourceAttributes): string {
   const what = `${resource}${group && `.${group}`}${subresource === undefined ? "" : `/${subresource}`}`;
   return `${verb} ${what} ${namespace === undefined ? "in all namespaces" : `in namespace ${namespace}`}`;
 }

@@ -61,7 +61,7 @@ const maxBodyBytes = 256 * 1024;
 /** Each page has one that stays, and a few for its files. */
 const maxConnections = 2000;
 
-/** Serves the console: its page, and what the page asks for, always with the rights of whoever looks. */
+/** Serves the console's page and its API. Every request to the cluster uses the viewer's permissions. */
 export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   const { assets, clock, door, logger, tls } = options;
   const secure = tls !== undefined;

@@ -8,7 +8,7 @@ import type { Authenticator } from "./door.ts";
 import { sessionMs } from "./login.ts";
 import type { LoginCookies } from "./login-cookies.ts";
 
-/** What the page tells about where it is. */
+/** Information about the cluster and the console that the page displays. */
 export interface Introduction {
   readonly server: string;
   readonly namespace: string;

@@ -6,8 +6,8 @@ import type { Client } from "#kube/resource.ts";
 import type { StatusError } from "#kube/transport.ts";
 import type { Selection, ServerMessage } from "../protocol.ts";
 import { type Holder, Relay } from "./relay.ts";
-import { resourceOf, rightsFor, shown } from "./resources.ts";
-import { requireRights, reviewPeriodically } from "./rights.ts";
+import { permissionsFor, resourceOf, shown } from "./resources.ts";
+import { requirePermissions, reviewPeriodically } from "./rights.ts";
 
 /** Changes within this time are told together, in milliseconds. */
 const gatherMs = 50;
@@ -26,7 +26,7 @@ interface Deps {
   readonly logger: Logger;
 }
 
-/** One upstream watch for each selection, whoever looks; everybody is asked for with their own rights. */
+/** Shares one upstream watch per selection among all viewers. Each viewer's permissions are checked separately. */
 export class SharedWatches {
   readonly #deps: Deps;
   readonly #watches = new Map<string, SharedWatch>();
@@ -41,14 +41,14 @@ export class SharedWatches {
    * @param tell called with what there is, then with each change; after an `error` with nothing more
    * @throws StatusError when the caller may not look
    */
-  async join(client: Client, selection: Selection, tell: (changes: Changes) => void): Promise<Cancel> {
-    await requireRights(client, rightsFor(selection));
+  async join(client: Client, selection: Selection, onChanges: (changes: Changes) => void): Promise<Cancel> {
+    await requirePermissions(client, permissionsFor(selection));
     const key = JSON.stringify(selection, Object.keys(selection).sort());
     const existing = this.#watches.get(key);
-    if (existing !== undefined) return existing.add(client, tell);
+    if (existing !== undefined) return existing.add(client, onChanges);
     const watch = new SharedWatch(selection, this.#deps, () => this.#watches.delete(key));
     this.#watches.set(key, watch);
-    const leave = watch.add(client, tell);
+    const leave = watch.add(client, onChanges);
     watch.start();
     return leave;
   }
@@ -95,8 +95,8 @@ class SharedWatch {
     this.#informer.start(this.#ending.signal);
   }
 
-  add(client: Client, tell: (changes: Changes) => void): Cancel {
-    const viewer = new Viewer(tell, this.#informer, this.#deps.clock);
+  add(client: Client, onChanges: (changes: Changes) => void): Cancel {
+    const viewer = new Viewer(onChanges, this.#informer, this.#deps.clock);
     const holder: Holder = { transport: client.transport, refused: (error) => fail(error) };
     const leave = () => {
       cancelReview();
@@ -106,11 +106,11 @@ class SharedWatch {
     const fail = (error: StatusError) => {
       if (this.#viewers.has(viewer)) {
         leave();
-        tell({ error: error.status });
+        onChanges({ error: error.status });
       }
       if (this.#last === holder) this.end();
     };
-    const cancelReview = reviewPeriodically({ client, clock: this.#deps.clock }, rightsFor(this.#selection), fail);
+    const cancelReview = reviewPeriodically({ client, clock: this.#deps.clock }, permissionsFor(this.#selection), fail);
     this.#viewers.add(viewer);
     this.#relay.add(holder);
     this.#parting();
@@ -140,17 +140,17 @@ class SharedWatch {
 
 /** Tells one caller what is in the cache and what changes there, gathered. */
 class Viewer {
-  readonly #tell: (changes: Changes) => void;
+  readonly #onChanges: (changes: Changes) => void;
   readonly #informer: Informer<KubeObject>;
   readonly #clock: Clock;
   readonly #changed = new Map<string, KubeObject | undefined>();
   #stop: Cancel = () => {};
   #timer: Cancel | undefined;
-  #toldSynced = false;
+  #syncReported = false;
   #isOver = false;
 
-  constructor(tell: (changes: Changes) => void, informer: Informer<KubeObject>, clock: Clock) {
-    this.#tell = tell;
+  constructor(onChanges: (changes: Changes) => void, informer: Informer<KubeObject>, clock: Clock) {
+    this.#onChanges = onChanges;
     this.#informer = informer;
     this.#clock = clock;
   }
@@ -184,10 +184,10 @@ class Viewer {
     const set = [...this.#changed.values()].filter((object) => object !== undefined);
     const gone = [...this.#changed].flatMap(([key, object]) => (object === undefined ? [key] : []));
     this.#changed.clear();
-    for (let at = 0; at < set.length; at += pageSize) this.#tell({ set: set.slice(at, at + pageSize) });
-    if (gone.length > 0) this.#tell({ gone });
-    if (this.#toldSynced || !this.#informer.synced()) return;
-    this.#toldSynced = true;
-    this.#tell({ synced: true });
+    for (let at = 0; at < set.length; at += pageSize) this.#onChanges({ set: set.slice(at, at + pageSize) });
+    if (gone.length > 0) this.#onChanges({ gone });
+    if (this.#syncReported || !this.#informer.synced()) return;
+    this.#syncReported = true;
+    this.#onChanges({ synced: true });
   }
 }

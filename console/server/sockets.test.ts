@@ -26,7 +26,7 @@ test.each(["a", "ä", "😀"])(
   "a message of many %s that is not understood ends its connection, and nothing else",
   async (letter) => {
     const socket = await connect(() => ({
-      heard(text) {
+      onMessage(text) {
         throw new RangeError(text);
       },
       close() {},
@@ -41,7 +41,7 @@ test("a page that reads nothing is let go before changes pile up without end", a
   let isClosed = false;
   const mebibyte = "x".repeat(2 ** 20);
   const socket = await connect((page) => ({
-    heard() {
+    onMessage() {
       for (let n = 0; n < 160; n++) void page.send(mebibyte);
     },
     close() {

@@ -17,7 +17,7 @@ const maxWaitingBytes = 128 * 1024 * 1024;
 const pingMs = 25_000;
 
 export interface Conversation {
-  heard(text: string): void;
+  onMessage(text: string): void;
   close(): void;
 }
 
@@ -89,7 +89,7 @@ function converse(socket: WebSocket, begin: (page: Page) => Conversation): void 
     if (socket.readyState !== socket.OPEN) return;
     try {
       if (isBinary) throw new RangeError("binary messages are not supported");
-      conversation.heard(String(data));
+      conversation.onMessage(String(data));
     } catch (error) {
       close(1007, error instanceof Error ? closeReason(error.message) : "invalid message");
     }

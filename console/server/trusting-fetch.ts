@@ -1,7 +1,7 @@
 import type { CustomFetch } from "openid-client";
 import { Agent, fetch } from "undici";
 
-/** A `fetch` that trusts this authority, or without one those of Node. */
+/** Returns a `fetch` that trusts the given CA, or Node's default CAs if there is none. */
 export function trustingFetch(ca: string | undefined): CustomFetch {
   const dispatcher = new Agent({ connect: ca === undefined ? {} : { ca } });
   return async (url, { body, signal, ...options }) => {

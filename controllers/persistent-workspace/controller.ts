@@ -7,7 +7,7 @@ import { withStatus } from "#api/status.ts";
 import { lookAgainMs } from "#controllers/behind.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { hasEnded, isDeleting, isDraining, isIsolated, isReady } from "#controllers/pods.ts";
-import { tellTrouble, workspaceTrouble } from "#controllers/status-events.ts";
+import { recordWarning, workspaceWarning } from "#controllers/status-events.ts";
 import { type Pod, pods, type ReplicaSet } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";
@@ -27,7 +27,7 @@ import { UsagePace } from "./usage-pace.ts";
 
 /** What is seen, and whether it is more than the caches know. */
 interface Gathered extends Seen {
-  readonly behind: boolean;
+  readonly cacheIsStale: boolean;
 }
 
 /** Binds workspaces, fences them by the UID of their Pod, follows their use, and has them cleaned up. */
@@ -107,7 +107,7 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     const activeRuns = informers.runs.byIndex("workspace", key).length;
     const status: PersistentWorkspaceStatus = workspace.status ?? { phase: "Pending" };
     const seen: Gathered = {
-      behind: false,
+      cacheIsStale: false,
       workspace,
       runtimeExists: informers.runtimes.get(runtime) !== undefined,
       candidates:
@@ -122,7 +122,7 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     if (observe(seen, status, clock.now())?.type !== "LOSE") return seen;
     // Lost is for ever, so the Pod is read as it is now.
     const live = await orNothing(podClient.get({ namespace, name: status.boundPod ?? "" }));
-    return { ...seen, behind: true, podNamed: () => live };
+    return { ...seen, cacheIsStale: true, podNamed: () => live };
   }
 
   /** A label alone makes no Pod part of a pool: it must belong to a ReplicaSet of that Runtime. */
@@ -155,7 +155,7 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
     if (status.activeRuns !== workspace.status?.activeRuns) pace.wrote(uid, status.activeRuns ?? 0, clock.now());
     const written = await workspaceClient.update(withStatus(workspace, status), "status");
     informers.workspaces.noteWrite(written, workspace.metadata.resourceVersion);
-    tellTrouble(deps.recorder, persistentWorkspaces, workspace, workspaceTrouble(workspace.status, status));
+    recordWarning(deps.recorder, persistentWorkspaces, workspace, workspaceWarning(workspace.status, status));
   }
 
   async function run(effect: PersistentWorkspaceEffect, { workspace }: Seen): Promise<void> {
@@ -203,7 +203,7 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
 
   function nextWake(status: PersistentWorkspaceStatus, seen: Gathered, now: number): Outcome {
     const deadline = nextDeadline(seen, status, now) ?? Number.POSITIVE_INFINITY;
-    const again = seen.behind && status.phase !== "Lost" ? now + lookAgainMs : Number.POSITIVE_INFINITY;
+    const again = seen.cacheIsStale && status.phase !== "Lost" ? now + lookAgainMs : Number.POSITIVE_INFINITY;
     const due = Math.min(deadline, again);
     return due === Number.POSITIVE_INFINITY
       ? done

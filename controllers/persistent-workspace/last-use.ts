@@ -2,8 +2,9 @@ import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.
 import { parseTime, timestamp } from "#api/time.ts";
 
 /**
- * An end that is so much older than when we see it was written by a clock that is behind, or seen late, in milliseconds. Counting from
- * what we have seen ourselves then keeps files longer, and never shorter, than their TTL.
+ * The maximum age of a completion time that is trusted, in milliseconds. An older time was written by a slow clock or
+ * observed late. The TTL then counts from when the controller observed it, so files may be kept longer than their TTL,
+ * but never shorter.
  */
 export const trustedAgeMs = 10_000;
 

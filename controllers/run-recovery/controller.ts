@@ -6,7 +6,7 @@ import { withStatus } from "#api/status.ts";
 import { lookAgainMs } from "#controllers/behind.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { hasEnded } from "#controllers/pods.ts";
-import { runTrouble, tellTrouble } from "#controllers/status-events.ts";
+import { recordWarning, runWarning } from "#controllers/status-events.ts";
 import { pods } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";
@@ -19,10 +19,10 @@ import { Sightings } from "./sightings.ts";
 
 /** What is seen, and whether it is more than the caches know. */
 interface Gathered extends Seen {
-  readonly behind: boolean;
+  readonly cacheIsStale: boolean;
 }
 
-/** Takes Runs away from Pods that are lost, and ends those whose Runtime is gone. */
+/** Unassigns Runs from lost Pods, and ends Runs whose Runtime was deleted. */
 export function createRunRecovery(deps: ControllerDeps, informers: Informers): Controller {
   const { client, clock } = deps;
   const runClient = client.of(runs);
@@ -76,12 +76,12 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
         persist: async ({ run }, status) => {
           const written = await runClient.update(withStatus(run, status), "status");
           informers.runs.noteWrite(written, run.metadata.resourceVersion);
-          tellTrouble(deps.recorder, runs, run, runTrouble(run.status, status));
+          recordWarning(deps.recorder, runs, run, runWarning(run.status, status));
         },
         run: async () => {},
         nextWake: (status, seen, now) => {
           const deadline = nextDeadline(seen, status) ?? Number.POSITIVE_INFINITY;
-          const again = seen.behind && !isTerminal(status.phase) ? now + lookAgainMs : Number.POSITIVE_INFINITY;
+          const again = seen.cacheIsStale && !isTerminal(status.phase) ? now + lookAgainMs : Number.POSITIVE_INFINITY;
           const due = Math.min(deadline, again);
           return due === Number.POSITIVE_INFINITY
             ? done
@@ -99,7 +99,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     if (run === undefined) return undefined;
     const inNamespace = (name: string | undefined) => `${run.metadata.namespace}/${name}`;
     const cached: Gathered = {
-      behind: false,
+      cacheIsStale: false,
       run,
       pod: informers.pods.get(inNamespace(run.status?.assignedPod)),
       runtimeExists: informers.runtimes.get(inNamespace(run.spec.runtime)) !== undefined,
@@ -120,7 +120,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     // A Pod that has ended says why, and may be gone a moment later: its last word counts.
     const lastSeen = cached.pod !== undefined && hasEnded(cached.pod) ? cached.pod : undefined;
     return {
-      behind: true,
+      cacheIsStale: true,
       run: live,
       pod: pod ?? lastSeen,
       runtimeExists: runtime !== undefined,

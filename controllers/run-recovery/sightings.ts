@@ -1,6 +1,6 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 
-/** When each attempt that is at work was first seen so, by our own clock. */
+/** Records when each running attempt was first observed, by the controller's clock. */
 export class Sightings {
   readonly #byUid = new Map<string, { readonly attempt: number | undefined; readonly since: number }>();
 

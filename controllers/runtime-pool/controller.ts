@@ -178,11 +178,11 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     countWritten.set(key, now);
     const answer = await runtimeClient.update({ ...runtime, status }, "status");
     informers.runtimes.noteWrite(answer, runtime.metadata.resourceVersion);
-    tell(runtime, status);
+    recordEvents(runtime, status);
     return undefined;
   }
 
-  function tell(runtime: Runtime, status: RuntimeStatus): void {
+  function recordEvents(runtime: Runtime, status: RuntimeStatus): void {
     for (const { type, reason, message } of eventsOf(runtime.status, status)) {
       deps.recorder?.event(referenceTo(runtime), type, reason, message);
     }

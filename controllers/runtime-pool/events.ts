@@ -15,10 +15,10 @@ export function eventsOf(old: RuntimeStatus | undefined, status: RuntimeStatus):
   const before = (type: string) => findCondition(old?.conditions as readonly Condition[] | undefined, type);
 
   const trouble = now("Degraded");
-  const troubleBefore = before("Degraded");
-  if (trouble?.status === "True" && trouble.message !== troubleBefore?.message) {
+  const previousProblem = before("Degraded");
+  if (trouble?.status === "True" && trouble.message !== previousProblem?.message) {
     found.push({ type: "Warning", reason: trouble.reason, message: trouble.message });
-  } else if (trouble?.status === "False" && troubleBefore?.status === "True") {
+  } else if (trouble?.status === "False" && previousProblem?.status === "True") {
     found.push({ type: "Normal", reason: trouble.reason, message: trouble.message });
   }
 

@@ -34,9 +34,10 @@ function metadataOf(runtime: Runtime) {
 }
 
 /**
- * Makes the role of agents a second owner. Kubernetes collects an object when its last owner is gone: with the Runtime alone the identity
- * would go before the Pods, whose agents could then not write how their Runs ended. Neither a finalizer nor the Pods as owners would hold
- * it through a deletion in the foreground. The controller removes it after the last Pod; without the platform, and so the role, Kubernetes does.
+ * Adds the agent role as a second owner. Kubernetes garbage-collects an object when its last owner is deleted. With the
+ * Runtime as the only owner, the identity would be deleted before the Pods, and their agents could not record how their
+ * Runs ended. Neither a finalizer nor Pod owners would keep it during a foreground deletion. The controller deletes the
+ * object after the last Pod. If kruntimes is uninstalled, the role is deleted too, and Kubernetes collects the object.
  */
 export function heldBy<T extends New<KubeObject>>(object: T, role: KubeObject | undefined): T {
   if (role?.metadata.uid === undefined) return object;
@@ -51,7 +52,10 @@ export const isLeftOver = ({ metadata: { ownerReferences = [] } }: KubeObject, a
   ownerReferences.length > 0 &&
   ownerReferences.every(({ kind, name }) => kind === clusterRoles.kind && name === agentRole);
 
-/** The identity of the agents of one Runtime. No Pod gets its token by itself: the template mounts it into the agent. */
+/**
+ * The identity of a Runtime's agents. The token is not mounted automatically: the Pod template mounts it only into the
+ * agent container.
+ */
 export function serviceAccountOf(runtime: Runtime): New<ServiceAccount> {
   const annotations = serviceAccountAnnotations(runtime);
   return {
@@ -72,8 +76,9 @@ export function roleBindingOf(runtime: Runtime, clusterRole: string): New<RoleBi
 }
 
 /**
- * Only the run-extension-api and the gateway call a Pod of a pool, on one port: work comes by the API server, logs by the kubelet, which is
- * not held to it. Policies add up, so an operator can admit a scraper or a container of a template by one of their own.
+ * Allows only the run-extension-api and the gateway to call a Pod of a pool, on one port. Work arrives through the API
+ * server, and logs are read by the kubelet, which NetworkPolicies do not restrict. Policies are additive, so an
+ * operator can add another policy to allow a scraper or traffic to a container in the template.
  */
 export function networkPolicyOf(runtime: Runtime, installation: Installation | undefined): New<NetworkPolicy> {
   return {

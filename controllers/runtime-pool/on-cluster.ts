@@ -3,8 +3,8 @@ import { podPorts, podVolumes, tokenDirectory } from "#api/pod-layout.ts";
 import type { Container, Volume } from "#kube/builtin.ts";
 
 /**
- * What the Pods of a real cluster have beyond those of a local one, where a Pod is processes of one machine that need no
- * image, no token and no probe.
+ * The settings that only Pods on a real cluster need. On a local cluster, a Pod is a group of processes with no image,
+ * token or probe.
  */
 export interface ClusterSettings {
   /** Of the platform's containers; default as Kubernetes chooses by the tag. */

@@ -11,8 +11,8 @@ export interface Problem {
 export const problemRetryMs = 15_000;
 
 /**
- * The problem behind the API server's refusal of an object: a wrong template, a missing right, a policy, a quota. Other
- * errors are none: they pass, or are defects.
+ * Converts the API server's rejection of an object (an invalid template, a missing permission, a policy or a quota) to
+ * a problem. Other errors are transient or are bugs, and are not converted.
  */
 export function refusal(error: unknown, reason: Reason, what: string): Problem | undefined {
   if (!(error instanceof StatusError)) return undefined;

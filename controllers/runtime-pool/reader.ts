@@ -6,7 +6,7 @@ import { parseTime } from "#api/time.ts";
 import type { PodTemplateSpec, ReplicaSet } from "#kube/builtin.ts";
 import type { Plan } from "./observe.ts";
 
-/** In place of the hash of a template: its ReplicaSet is no part of the pool. */
+/** Used instead of a template hash for the reader's ReplicaSet, which is not part of the pool. */
 export const readerHash = "reader";
 
 /** It is there for as long as an annotation of the Runtime asks for it. */

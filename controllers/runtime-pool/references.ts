@@ -12,8 +12,9 @@ interface Mounted {
 const mode = 0o440;
 
 /**
- * The Secrets and ConfigMaps that Runs may refer to, each a volume of its own: a projected volume with all of them would
- * have to name their keys. They are optional, so that a Pod starts without them and follows when they come.
+ * Mounts each Secret and ConfigMap that Runs may reference as a separate volume, because a single projected volume
+ * would have to list their keys. The volumes are optional, so a Pod starts without them and picks them up when they are
+ * created.
  */
 export function references(spec: Pick<RuntimeSpec, "secrets" | "configMaps">): readonly Mounted[] {
   return (["Secret", "ConfigMap"] as const).flatMap((kind) =>

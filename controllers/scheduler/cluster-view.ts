@@ -14,15 +14,15 @@ import type { RuntimeView, World } from "./snapshot.ts";
 import { podsTopic, podTopic, runtimeTopic, type Topic, workspaceTopic } from "./topics.ts";
 import { poolKey } from "./workload.ts";
 
-/** Told when something changed that waiting Runs may wait for: those of one pool, or of all pools of a namespace. */
+/** Notified of changes that may unblock waiting Runs, either in one pool or in all pools of a namespace. */
 export interface Waker {
   wakePool(poolKey: string, topic: Topic): void;
   wakeNamespace(namespace: string, topic: Topic): void;
 }
 
 /**
- * Pods, ReplicaSets, Runtimes and workspaces as placement sees them. Turns changes of objects into changes of the ledger and wakes
- * what waits for them; a change that placement does not depend on (a heartbeat, a label) wakes nobody.
+ * The scheduler's view of Pods, ReplicaSets, Runtimes and workspaces. It applies object changes to the ledger and wakes
+ * the Runs that wait for them. A change that does not affect scheduling, such as a heartbeat or a label, wakes no Runs.
  */
 export class ClusterView implements World {
   readonly #objects: Objects;

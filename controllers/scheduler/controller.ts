@@ -28,8 +28,8 @@ export interface Scheduler {
 const maxReports = 5;
 
 /** Pause after the API server failed, in milliseconds; doubled by each further failure. */
-const troubleBaseMs = 100;
-const troubleMaxMs = 10_000;
+const backoffBaseMs = 100;
+const backoffMaxMs = 10_000;
 
 /** A timer beyond about 24.8 days fires at once in Node. */
 const longestSleepMs = 3_600_000;
@@ -130,7 +130,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
         (await write(task, { ...common, clock, informer: caches.runs, signal: stopping.signal }));
       if (outcome.kind === "written") {
         troubles = 0;
-        tell(task);
+        logWrite(task);
       }
     } catch (error) {
       logger.error("a status write failed unexpectedly", { run: task.run.key, runUid: task.run.uid, error });
@@ -138,7 +138,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
     engine.finished(task, outcome);
   }
 
-  function tell({ run, intent }: Task): void {
+  function logWrite({ run, intent }: Task): void {
     if (intent.kind === "takeBack")
       logger.warn("scheduler: unassigned a Run because its Pod did not claim it", { run: run.key, runUid: run.uid });
     else logger.debug(`scheduler: ${intent.kind}`, { run: run.key, runUid: run.uid, ...intent });
@@ -148,7 +148,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
   function onTrouble(error: StatusError | TransportError): void {
     troubles++;
     const asked = "retryAfterMs" in error ? (error.retryAfterMs ?? 0) : 0;
-    const pause = Math.max(asked, backoff(troubles, troubleBaseMs, troubleMaxMs, random));
+    const pause = Math.max(asked, backoff(troubles, backoffBaseMs, backoffMaxMs, random));
     quietUntil = Math.max(quietUntil, clock.monotonic() + pause);
   }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Decision, decide, lacksOnlyRoom } from "./decide.ts";
+import { type Decision, decide, lacksOnlyCapacity } from "./decide.ts";
 import { defaultPlugins } from "./plugins.ts";
 import { makeView, makeWorkload, makeWorkspace, prefers, type RunOptions, requires } from "./testing/builders.ts";
 import { SmallWorld } from "./testing/small-world.ts";
@@ -175,7 +175,7 @@ test.each(Object.entries(waits))("waits: %s", (_, { world, run, reason, message,
 
 test("a full Pod is worth keeping free only while its Runtime stays", () => {
   const world = busy(["p"]);
-  const isWorthIt = () => lacksOnlyRoom(makeWorkload("a"), world.pod("p"), world, defaultPlugins);
+  const isWorthIt = () => lacksOnlyCapacity(makeWorkload("a"), world.pod("p"), world, defaultPlugins);
   expect(isWorthIt()).toBe(true);
   world.bash &&= { ...world.bash, deleting: true };
   expect(isWorthIt()).toBe(false);

@@ -17,8 +17,9 @@ export type Decision =
   | { readonly kind: "refused"; readonly byLabels: boolean };
 
 /**
- * Chooses a Pod for a Run, or says why there is none and what could change that. Pure: the caller reserves.
- * @param only the only Pods that are worth a try; default all that there are
+ * Chooses a Pod for a Run, or returns why there is none and which events could change that. This function is pure: the
+ * caller reserves the Pod.
+ * @param only the Pods to consider; defaults to all Pods
  */
 export function decide(run: Workload, world: World, plugins: Plugins, only?: readonly Slot[]): Decision {
   const snapshot = takeSnapshot(run, world);
@@ -45,8 +46,8 @@ export function decide(run: Workload, world: World, plugins: Plugins, only?: rea
   return { kind: "refused", byLabels: refusedByLabels(counts.keys()) };
 }
 
-/** Whether room is all that the Pod lacks for the Run, if anything: then it is worth keeping free. */
-export function lacksOnlyRoom(run: Workload, pod: Slot, world: World, plugins: Plugins): boolean {
+/** Whether the Pod would accept the Run if it had enough free capacity. Only such a Pod is worth reserving. */
+export function lacksOnlyCapacity(run: Workload, pod: Slot, world: World, plugins: Plugins): boolean {
   const snapshot = takeSnapshot(run, world);
   if (!snapshot.runtime || snapshot.runtime.deleting || snapshot.workspace?.kind === "unusable") return false;
   const verdict = firstVerdict(plugins, run, pod, snapshot);

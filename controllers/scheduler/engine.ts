@@ -3,7 +3,7 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { isTerminal } from "#api/runs.ts";
 import { Claims, claimMs } from "./claims.ts";
 import { ClusterView, type Waker } from "./cluster-view.ts";
-import { type Decision, decide, lacksOnlyRoom } from "./decide.ts";
+import { type Decision, decide, lacksOnlyCapacity } from "./decide.ts";
 import { DueSet } from "./due-set.ts";
 import type { Waiting } from "./explain.ts";
 import type { Plugins } from "./framework.ts";
@@ -22,7 +22,7 @@ import { canUse, type Slot } from "./slot.ts";
 import { affinityTopic, capacityTopic, podTopic } from "./topics.ts";
 import { helps, type Workload, workloadOf } from "./workload.ts";
 
-/** So many Runs may overtake one that needs more room; then a Pod is kept free for it. */
+/** How many Runs may overtake a Run that needs more capacity before a Pod is reserved for it. */
 export const maxOvertaken = 16;
 
 /** Fruitless decisions in a row before the caller gets a chance to do something else. */
@@ -56,8 +56,8 @@ export interface Times {
 }
 
 /**
- * The scheduler without its connections: told of every change of an object, asked for the next thing to write. All decisions are
- * made here, one after the other; everything is kept by differences and can be rebuilt from the caches.
+ * The scheduler's core, without any I/O. The caller reports every object change and asks for the next write. All
+ * decisions are made here, sequentially. The state is updated incrementally and can be rebuilt from the caches.
  */
 export class Engine implements Waker {
   readonly view: ClusterView;
@@ -314,7 +314,7 @@ export class Engine implements Waker {
       const entry = this.#queue.get(uid);
       const held = this.#ledger.heldBy(uid);
       if (entry?.cls !== cls || held === undefined) continue;
-      if (!lacksOnlyRoom(entry.run, held, this.view, this.#plugins)) this.#unhold(uid);
+      if (!lacksOnlyCapacity(entry.run, held, this.view, this.#plugins)) this.#unhold(uid);
     }
   }
 

@@ -16,7 +16,7 @@ import {
 } from "./topics.ts";
 import type { Workload } from "./workload.ts";
 
-/** How the Pods refused a Run. */
+/** The reasons why the Pods rejected a Run. */
 export interface Refusals {
   /** Each distinct refusal and how often it was given. */
   readonly counts: ReadonlyMap<Refusal, number>;
@@ -43,13 +43,13 @@ export const noRefusals: Refusals = { counts: new Map(), holdable: undefined };
 /** A cohort on more Pods than this waits for room on any. */
 const maxPodTopics = 8;
 
-/** Whether some Pod refused the Run because of its labels. */
+/** Whether any Pod rejected the Run because of the Run's labels. */
 export function refusedByLabels(refusals: Iterable<Refusal>): boolean {
   for (const { byLabels } of refusals) if (byLabels === true) return true;
   return false;
 }
 
-/** Turns what the Pods said into one reason, one sentence and the events to wait for. */
+/** Summarizes the rejections as one reason, one message and the events to wait for. */
 export function explain(run: Workload, snapshot: Snapshot, refusals: Refusals): Waiting {
   const { runtime, workspace, pool } = snapshot;
   if (runtime === undefined || runtime.deleting) {

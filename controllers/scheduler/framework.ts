@@ -3,7 +3,7 @@ import type { Slot } from "./slot.ts";
 import type { Snapshot } from "./snapshot.ts";
 import type { Workload } from "./workload.ts";
 
-/** Why a Pod is refused. */
+/** Why a Pod was rejected. */
 export interface Refusal {
   readonly reason: WaitingReason;
   /** A short phrase about one Pod without its name ("full", "not ready"): equal phrases are counted together. */
@@ -32,7 +32,10 @@ export interface Score {
   readonly score: (run: Workload, pod: Slot, snapshot: Snapshot) => number;
 }
 
-/** Ordered lists: the first filter that refuses a Pod gives the reason, so the rule that time heals least comes first. */
+/**
+ * The lists are ordered. The first filter that rejects a Pod determines the reason, so the most permanent conditions
+ * come first.
+ */
 export interface Plugins {
   readonly filters: readonly Filter[];
   readonly scores: readonly Score[];

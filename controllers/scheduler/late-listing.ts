@@ -20,10 +20,11 @@ export interface ListingDeps {
 }
 
 /**
- * Stops a Run on its way to a Pod that lacks what it refers to, if that is only because we have not heard yet that its Runtime
- * lists it. The Run was admitted by a Runtime that we may not have seen, so the Runtime is read live, and noted: the next decision
- * knows it. What it does not list then no Pod will have, and the agent tells the Run. A Run in a workspace has no other Pod to
- * wait for. Undefined when nothing speaks against the assignment.
+ * Prevents assigning a Run to a Pod that lacks a referenced Secret or ConfigMap only because the cached Runtime is
+ * stale. The Run may have been admitted against a newer Runtime, so this reads the Runtime from the API server and
+ * records it for the next decision. If the Runtime still does not list the object, no Pod will ever have it, and the
+ * agent reports that on the Run. A Run in a workspace has no other Pod to wait for. Returns undefined if the assignment
+ * can proceed.
  */
 export async function lateListing({ run, intent }: Task, deps: ListingDeps): Promise<WriteResult | undefined> {
   if (intent.kind !== "assign" || run.references.length === 0 || run.workspace !== undefined) return undefined;

@@ -3,7 +3,7 @@ import { Pool } from "./pool.ts";
 import { emptySlot, type Slot } from "./slot.ts";
 import type { Workload } from "./workload.ts";
 
-/** Something that was charged to a Pod, or is no longer. Whoever waits for it can be woken. */
+/** A charge that was added to or removed from a Pod. Runs that wait for this change can be woken. */
 export interface Change {
   readonly kind: "taken" | "freed";
   readonly slot: Slot;

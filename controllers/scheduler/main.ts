@@ -5,7 +5,7 @@ import { shutdownSignal } from "#process/signals.ts";
 import { createScheduler } from "./controller.ts";
 import { schedulerExposition } from "./exposition.ts";
 
-/** `kruntimes scheduler`: places Runs on the Pods of Runtimes, in all namespaces. */
+/** `kruntimes scheduler`: assigns Runs to Runtime Pods, in all namespaces. */
 export async function main(args: readonly string[]): Promise<void> {
   const name = "scheduler";
   const flags = componentFlags(name, parseStrings(name, componentFlagNames, args), process.env);

@@ -9,7 +9,10 @@ import { leastLoaded } from "./scores/least-loaded.ts";
 import { preferredAffinity } from "./scores/preferred-affinity.ts";
 import { responsive } from "./scores/responsive.ts";
 
-/** Capacity is the last filter: a Pod that it refuses would do if it were empty, so freed capacity there can help. */
+/**
+ * Capacity is the last filter. A Pod that it rejects has passed all other filters, so freeing capacity on that Pod can
+ * help.
+ */
 export const defaultPlugins: Plugins = {
   filters: [podAvailable, isolation, workspacePod, references, runAffinity, capacity],
   scores: [responsive, preferredAffinity, leastLoaded],

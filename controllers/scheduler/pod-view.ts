@@ -39,7 +39,7 @@ export const podKey = (namespace: string | undefined, uid: string): string => `$
 /** Capacity of a Pod whose annotation cannot be read: none, so that nothing lands on a Pod nobody understands. */
 const nothing: Amounts = {};
 
-/** The logical capacity that a Pod says it has; `runs: 2` when it says nothing. */
+/** The logical capacity that a Pod declares. Defaults to `runs: 2`. */
 export function capacityOfPod(pod: Pod): Amounts {
   const text = pod.metadata.annotations?.[annotations.capacity];
   if (text === undefined) return capacityOf({}) ?? nothing;

@@ -8,8 +8,8 @@ const unresponsiveBucket = steps + 1;
 const unavailableBucket = steps + 2;
 
 /**
- * The Pods of one Runtime by load, and the labels of the Runs on them. A walk from the emptiest to the fullest Pod finds room in
- * few steps, so a decision need not look at all Pods.
+ * The Pods of one Runtime ordered by load, and the labels of the Runs on them. Searching from the emptiest Pod finds
+ * free capacity in a few steps, so a decision does not have to examine every Pod.
  */
 export class Pool {
   readonly key: string;

@@ -12,10 +12,10 @@ interface Namespace {
 }
 
 /**
- * All Pending Runs that may be placed as soon as there is room. Within a pool by priority, then age; between namespaces, and between
- * the pools of one namespace, in turns: a long queue of one delays nobody else.
+ * All Pending Runs that can be scheduled as soon as there is capacity. Within a pool, Runs are ordered by priority and
+ * then by age. Namespaces, and the pools within a namespace, take turns, so one long queue does not delay the others.
  *
- * A Run that is blocked is looked at again only when something happened that can help it (see `topics.ts`).
+ * A blocked Run is only reconsidered after an event that could unblock it (see `topics.ts`).
  */
 export class Queue {
   readonly #entries = new Map<string, Entry>();

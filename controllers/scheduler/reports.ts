@@ -7,7 +7,7 @@ import type { Queue } from "./queue.ts";
 import type { Entry, RunClass } from "./run-class.ts";
 import type { Workload } from "./workload.ts";
 
-/** A Run whose status is to say why it waits. */
+/** A Run whose status should report why it is waiting. */
 export interface WaitReport {
   readonly run: Workload;
   readonly reason: WaitingReason;
@@ -21,8 +21,8 @@ const openMs = 1000;
 const chunk = 1000;
 
 /**
- * Tells when the status of a waiting Run is to say why. Runs are looked at when their time comes, never all of them, and without a
- * decision of their own: the reason of their class is theirs.
+ * Decides when the status of a waiting Run should report the reason. Only Runs that are due are examined, and they need
+ * no separate scheduling decision, because each Run uses the reason of its class.
  */
 export class Reports {
   readonly #queue: Queue;

@@ -44,7 +44,10 @@ export function couldFit(slot: Slot, requests: Amounts): boolean {
   return true;
 }
 
-/** Whether the Pod has room for the Run now: the full vector, and the rule that `isolation: Pod` means alone. */
+/**
+ * Whether the Pod has enough free capacity for the Run now. This checks every resource, and that a Run with `isolation:
+ * Pod` is alone.
+ */
 export function fits(slot: Slot, run: Workload): boolean {
   const capacity = slot.view?.capacity;
   if (capacity === undefined || slot.exclusive > 0 || (run.exclusive && slot.runs.size > 0)) return false;
@@ -56,7 +59,7 @@ export function fits(slot: Slot, run: Workload): boolean {
   return true;
 }
 
-/** Whether the Pod has room for the Run and is not kept free for one that comes before it. */
+/** Whether the Pod has enough free capacity for the Run and is not reserved for an earlier Run. */
 export function canUse(slot: Slot, run: Workload): boolean {
   const { heldFor } = slot;
   return fits(slot, run) && (heldFor === undefined || heldFor.uid === run.uid || isBefore(run, heldFor));

@@ -33,7 +33,10 @@ export interface AffinityView {
   readonly preferredAnti: readonly { readonly weight: number; readonly pods: ReadonlyMap<string, number> }[];
 }
 
-/** The Pods to which required affinity limits a Run: those of the strictest term; undefined when it limits nothing. */
+/**
+ * Returns the Pods that match the strictest term of the Run's required affinity, or undefined if the affinity does not
+ * restrict the Run.
+ */
 export function podsOfCohort({ required }: AffinityView): ReadonlyMap<string, number> | undefined {
   let few: ReadonlyMap<string, number> | undefined;
   for (const { pods, seed } of required) if (!seed && (few === undefined || pods.size < few.size)) few = pods;

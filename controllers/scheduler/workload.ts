@@ -49,13 +49,13 @@ const nowhere: Affinity = { required: [], requiredAnti: [], preferred: [], prefe
 const noLabels: Labels = {};
 
 /** What an active Run counts for whose requests cannot be read: it holds at least a place. */
-const onePlace: Amounts = { runs: 1 };
+const oneSlot: Amounts = { runs: 1 };
 
 /** `namespace/runtime`, the name of a pool. */
 export const poolKey = (namespace: string | undefined, runtime: string): string => `${namespace ?? ""}/${runtime}`;
 
 /**
- * Reads a Run. Its requests are those of one place when they are invalid; `requestsOf` tells which are.
+ * Converts a Run to a workload. Invalid requests are treated as one slot. Use `requestsOf` to detect them.
  * @param arrival see {@link Workload.arrival}
  */
 export function workloadOf(run: Run, arrival: number): Workload {
@@ -68,7 +68,7 @@ export function workloadOf(run: Run, arrival: number): Workload {
     runtime: run.spec.runtime,
     pool: poolKey(namespace, run.spec.runtime),
     labels: labels ?? noLabels,
-    requests: requestsOf(run.spec) ?? onePlace,
+    requests: requestsOf(run.spec) ?? oneSlot,
     exclusive: run.spec.isolation === "Pod",
     interactive: modeOf(run.spec) !== "task",
     workspace: run.spec.workspace?.name,

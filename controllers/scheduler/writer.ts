@@ -29,8 +29,8 @@ export interface WriterDeps {
 }
 
 /**
- * Carries out one decision: steps the machine on the Run as the cache has it now and writes the status once, with the
- * resourceVersion that was read. A conflict means that the decision was made for a Run that is no more.
+ * Carries out one decision: steps the statechart on the cached Run and writes the status once, with the cached
+ * resourceVersion. A conflict means that the decision was based on an outdated Run.
  */
 export async function write(task: Task, deps: WriterDeps): Promise<WriteResult> {
   const { clock, informer, logger } = deps;
@@ -94,7 +94,7 @@ async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): 
   }
 }
 
-/** Whether the error tells of the API server, and not of what was asked. */
+/** Whether the error indicates a problem with the API server rather than with the request. */
 export const isTrouble = (error: StatusError | TransportError): boolean =>
   error instanceof TransportError || error.code >= 500 || error.code === 429;
 

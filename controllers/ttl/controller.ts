@@ -20,9 +20,9 @@ export function timeLeft(ttlSeconds: number, finishedAt: number, now: number): n
 }
 
 /**
- * Deletes Runs `ttlSecondsAfterFinished` after their end; those of a WorkflowRun go with it. The end is when this
- * controller saw it: `completionTime` is by the clock of an agent, which may be wrong, and counts only for ends before
- * this controller was there.
+ * Deletes Runs `ttlSecondsAfterFinished` after they end. The Runs of a WorkflowRun are deleted with it instead. The TTL
+ * counts from when this controller observed the end, because `completionTime` comes from an agent's clock, which may be
+ * wrong. `completionTime` is only used for Runs that ended before this controller started.
  */
 export function createRunTtl(deps: ControllerDeps, informers: Informers): Controller {
   const seen = new Map<string, number>();

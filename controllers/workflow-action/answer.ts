@@ -4,7 +4,7 @@ import { workflowActions } from "#api/resources.ts";
 import { withStatus } from "#api/status.ts";
 import { parseTime } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { type StatusEvent, tell } from "#controllers/status-events.ts";
+import { recordEvent, type StatusEvent } from "#controllers/status-events.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { step } from "#machines/lib/settle.ts";
 import {
@@ -35,11 +35,11 @@ export function createAnswering({ client, recorder, tally }: ControllerDeps, inf
   function say(action: WorkflowAction, { outcome, reason, message = "" }: Answer): void {
     const known = workflowActionVerbs.find((verb) => verb === action.spec.action) ?? "Other";
     tally?.count("workflow_actions_total", { action: known, outcome: outcome === "Succeeded" ? outcome : `${reason}` });
-    const said: StatusEvent =
+    const event: StatusEvent =
       outcome === "Succeeded"
         ? { type: "Normal", reason: "WorkflowActionSucceeded", message }
         : { type: "Warning", reason: "WorkflowActionFailed", message: `${reason}: ${message}` };
-    tell(recorder, workflowActions, action, said);
+    recordEvent(recorder, workflowActions, action, event);
   }
 
   return {

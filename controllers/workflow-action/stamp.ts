@@ -5,9 +5,9 @@ import type { ObjectMeta } from "#api/meta.ts";
 import { labelValue } from "#api/names.ts";
 
 /**
- * The patch that says on a WorkflowRun what was done with it last, and by whom; undefined when it says so already. Both are replaced
- * together: an action that names nobody takes the old actor away. It is a trace for people, since whoever creates an action can
- * write anything there; the audit log of the cluster is the record to trust.
+ * Returns the patch that records the last action and its actor on a WorkflowRun, or undefined if they are already
+ * recorded. Both values are replaced together, so an action without an actor removes the previous actor. The values are
+ * informational, because the creator of an action can set any actor. Use the cluster's audit log for a trusted record.
  */
 export function stamp(target: { readonly metadata: ObjectMeta }, action: WorkflowAction): object | undefined {
   const full = action.metadata.annotations?.[annotations.creator] ?? action.metadata.labels?.[labels.creator];

@@ -4,8 +4,9 @@ import type { Answer } from "./answer.ts";
 const byCaches = new WeakMap<Informers, Map<string, Answer>>();
 
 /**
- * Answers for actions without a target that are decided and perhaps not stored yet, by the UIDs of the actions. The controllers that share
- * caches share these: a run that comes meanwhile must not take an action which is then told that there was none.
+ * Results for actions without a target that have been decided but may not be stored yet, by action UID. Controllers
+ * that share caches also share this map, so that a WorkflowRun created in the meantime does not apply an action that is
+ * about to fail for lack of a target.
  */
 export function answersWithoutTarget(informers: Informers): Map<string, Answer> {
   const answers = byCaches.get(informers) ?? new Map();

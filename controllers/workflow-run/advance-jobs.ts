@@ -9,7 +9,7 @@ import { instanceKey, instancesOf } from "#workflows/matrix.ts";
 import type { JobPlan, StrategyPlan, WorkflowPlan } from "#workflows/plan.ts";
 import { type Instance, memberOf, runValues } from "#workflows/values.ts";
 import { Budget } from "./budget.ts";
-import { hasTurn, type Places, whySuperseded } from "./concurrency/places.ts";
+import { type GroupMemberships, hasTurn, whySuperseded } from "./concurrency/memberships.ts";
 import { newInstance } from "./instances.ts";
 import { headOf, inputsOf, type JobContext } from "./job-context.ts";
 import { jobMovers, type MoverEffect } from "./job-movers.ts";
@@ -22,7 +22,7 @@ export type EffectOfJob = MoverEffect & { readonly job: string };
 
 /** One pass over the jobs of a run. */
 export interface Pass {
-  readonly places: Places;
+  readonly memberships: GroupMemberships;
   readonly seen: Seen;
   readonly plan: WorkflowPlan;
   readonly ending: Ending | undefined;
@@ -43,7 +43,7 @@ export interface Pass {
  * needs, so that whatever became possible happens in this pass.
  */
 export function* advanceJobs(
-  over: Pick<Pass, "seen" | "plan" | "places" | "ending" | "now" | "add">,
+  over: Pick<Pass, "seen" | "plan" | "memberships" | "ending" | "now" | "add">,
   status: WorkflowRunStatus,
 ): Work<Record<string, JobStatus>> {
   const before = status.jobs ?? {};
@@ -90,25 +90,25 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
   const { id } = job;
   const old = memberOf(pass.jobs, id) ?? newJob();
   if (hasEnded(old.phase)) return false;
-  const place = pass.places.of(id);
+  const membership = pass.memberships.of(id);
   const context: JobContext = {
     ...contextOf(pass, job),
-    ...(place !== undefined && { place }),
+    ...(membership !== undefined && { membership }),
     ...(of.instance !== undefined && { instance: of.instance }),
   };
-  const ending = endingOf(pass.ending, context, old) ?? of.ending ?? supersededAt(place, old);
+  const ending = endingOf(pass.ending, context, old) ?? of.ending ?? supersededAt(membership, old);
   const { budget, isAboutToEnd } = pass;
-  const hasPlace = !pass.isSuspended && !isAboutToEnd && pass.running < pass.limit && of.isFull !== true;
+  const canStart = !pass.isSuspended && !isAboutToEnd && pass.running < pass.limit && of.isFull !== true;
   if (
     job.concurrency !== undefined &&
     old.phase === "Waiting" &&
-    !hasTurn(place) &&
+    !hasTurn(membership) &&
     observeNeeds(context, ending) === "ready"
   ) {
-    if (hasPlace) pass.places.join(id, job.concurrency, headOf(context), pass.now);
+    if (canStart) pass.memberships.join(id, job.concurrency, headOf(context), pass.now);
     return false;
   }
-  const standing = { stored: memberOf(pass.seen.run.status?.jobs, id), ending, hasPlace, isAboutToEnd, budget };
+  const standing = { stored: memberOf(pass.seen.run.status?.jobs, id), ending, canStart, isAboutToEnd, budget };
   const next = jobMovers[job.work.kind](context, old, standing, (effect) => pass.add({ ...effect, job: id }));
   if (next === old) return false;
   pass.running += Number(isAtWork(next)) - Number(isAtWork(old));
@@ -117,8 +117,8 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
 }
 
 /** A job that waits for a place, or for its next attempt, is ended once it is at work: before that it would count as skipped. */
-function supersededAt(place: ConcurrencyStatus | undefined, job: JobStatus): Ending | undefined {
-  const message = whySuperseded(place);
+function supersededAt(membership: ConcurrencyStatus | undefined, job: JobStatus): Ending | undefined {
+  const message = whySuperseded(membership);
   return message !== undefined && isAtWork(job) ? { reason: "Superseded", message } : undefined;
 }
 
@@ -186,7 +186,7 @@ function* advanceInstances(pass: Pass, job: JobPlan, strategy: StrategyPlan, tot
   const before = instancesIn(pass.jobs, job.id, total);
   // One that waits in its concurrency group counts, or instances would take each other's place there.
   const counts = (id: string, status: JobStatus) =>
-    Number(isAtWork(status) || (pass.places.of(id) !== undefined && !hasEnded(status.phase)));
+    Number(isAtWork(status) || (pass.memberships.of(id) !== undefined && !hasEnded(status.phase)));
   let running = before.filter((instance) => counts(...instance)).length;
   let failed = failFast ? before.find(([, status]) => isFailure(pass, status))?.[0] : undefined;
   for (let index = 0; index < total; index++) {

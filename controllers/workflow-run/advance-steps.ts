@@ -6,10 +6,13 @@ import type { JobContext } from "./job-context.ts";
 import { jobDeadline } from "./observe-job.ts";
 import type { JobPassContext } from "./observe-needs.ts";
 import type { AdvancedSteps, Chain, PlacedEffect } from "./steps/chain.ts";
-import { jobPlace, type StepListContext } from "./steps/context.ts";
+import { jobStepList, type StepListContext } from "./steps/context.ts";
 import { moverOf } from "./steps/movers.ts";
 
-/** The steps of a job after this pass. Only the step at work and those whose turn comes can move; the others are not even restored. */
+/**
+ * Returns the steps of a job after this pass. Only the running step and the steps that are due can change, so the other
+ * steps are not restored.
+ */
 export function advanceSteps(
   context: JobContext,
   job: JobStatus,
@@ -25,26 +28,26 @@ export function advanceSteps(
     budget,
     advance: advanceChain,
   };
-  return advanceChain(chain, jobPlace(context, job));
+  return advanceChain(chain, jobStepList(context, job));
 }
 
 function advanceChain(chain: Chain, begin: StepListContext): AdvancedSteps {
   const effects: PlacedEffect[] = [];
   const artifacts: ArtifactRef[] = [];
-  let place = begin;
+  let stepList = begin;
   for (const [index, plan] of begin.plans.entries()) {
-    const old = place.steps[index];
+    const old = stepList.steps[index];
     if (old === undefined || hasEnded(old.phase)) continue;
-    const next = moverOf(plan).advance(chain, place, plan, old);
+    const next = moverOf(plan).advance(chain, stepList, plan, old);
     effects.push(...next.effects);
     artifacts.push(...next.artifacts);
-    if (next.status !== old) place = movedOn(chain, place, place.steps.with(index, next.status));
+    if (next.status !== old) stepList = movedOn(chain, stepList, stepList.steps.with(index, next.status));
     if (!hasEnded(next.status.phase)) break; // the steps after it have not had their turn
   }
-  return { steps: place.steps === begin.steps ? undefined : [...place.steps], artifacts, effects };
+  return { steps: stepList.steps === begin.steps ? undefined : [...stepList.steps], artifacts, effects };
 }
 
 /** The place with other steps; what was computed of the ones before is forgotten. */
-function movedOn({ context, job }: Chain, place: StepListContext, steps: readonly StepStatus[]): StepListContext {
-  return place.parent === undefined ? jobPlace(context, { ...job, steps: [...steps] }) : { ...place, steps };
+function movedOn({ context, job }: Chain, stepList: StepListContext, steps: readonly StepStatus[]): StepListContext {
+  return stepList.parent === undefined ? jobStepList(context, { ...job, steps: [...steps] }) : { ...stepList, steps };
 }

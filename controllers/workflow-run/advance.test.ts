@@ -16,7 +16,7 @@ import { followUps } from "./follow-ups.ts";
 import { jobContext, runtimeNameOf } from "./job-context.ts";
 import { buildCall } from "./observe-call.ts";
 import type { Found, Seen } from "./seen.ts";
-import { placeOf } from "./steps/context.ts";
+import { stepListOf } from "./steps/context.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");
 
@@ -117,10 +117,10 @@ class World {
         return;
       }
       case "createRun": {
-        const found = placeOf(context, status, effect);
+        const found = stepListOf(context, status, effect);
         const step = stepOf(status, effect);
         if (found === undefined || step === undefined) throw new Error(`no step ${effect.step}`);
-        const built = buildRun(context, status, found.place, found.plan, step.collision ?? 0);
+        const built = buildRun(context, status, found.stepList, found.plan, step.collision ?? 0);
         if (!built.ok) throw new Error(built.message);
         this.put(this.runs, withUid(built.run));
         return;

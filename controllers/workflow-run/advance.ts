@@ -16,7 +16,7 @@ import { runValues } from "#workflows/values.ts";
 import { drain } from "./actions/drain.ts";
 import { advanceJobs, type EffectOfJob, type Pass } from "./advance-jobs.ts";
 import { Budget, shortMessage } from "./budget.ts";
-import { hasTurn, Places, whySuperseded } from "./concurrency/places.ts";
+import { GroupMemberships, hasTurn, whySuperseded } from "./concurrency/memberships.ts";
 import { inputsOf } from "./job-context.ts";
 import type { Ending } from "./observe-needs.ts";
 import { observeRun, withOutputs } from "./observe-run.ts";
@@ -66,7 +66,7 @@ export function* advancing(seen: Seen, now: number): Work<Advanced> {
       [...seen.runs.values()].flatMap((found) => (found.kind === "ours" ? [found.object.metadata.uid] : [])),
     ),
     withOutputs: (event, status) => withOutputs(event, seen, status),
-    room: (bytes) => budget.take(bytes),
+    reserveBytes: (bytes) => budget.take(bytes),
     now,
   });
   const isReopened = informed.hasTag("terminal") && !drained.snapshot.hasTag("terminal");
@@ -106,13 +106,14 @@ function* advanceMembers(
   const isStopping = status.phase === "Stopping";
   const superseded = whySuperseded(status.concurrency?.find(({ job }) => job === undefined));
   if (superseded !== undefined && !isStopping) return { type: "STOP", message: superseded, now };
-  const places = new Places(status, seen.turns);
+  const memberships = new GroupMemberships(status, seen.turns);
   if (plan.concurrency !== undefined && !isStopping)
-    places.join(undefined, plan.concurrency, { ...runValues(seen.run, inputsOf(seen)) }, now);
-  const mayWork = plan.concurrency === undefined || hasTurn(places.of());
+    memberships.join(undefined, plan.concurrency, { ...runValues(seen.run, inputsOf(seen)) }, now);
+  const mayWork = plan.concurrency === undefined || hasTurn(memberships.of());
   const ending = endingOf(status, mayWork);
-  const jobs = mayWork || isStopping ? yield* advanceJobs({ ...over, places, ending }, status) : (status.jobs ?? {});
-  const concurrency = places.left(jobs);
+  const jobs =
+    mayWork || isStopping ? yield* advanceJobs({ ...over, memberships, ending }, status) : (status.jobs ?? {});
+  const concurrency = memberships.left(jobs);
   return jobs === status.jobs && jsonEqual(concurrency, status.concurrency ?? [])
     ? undefined
     : { type: "JOBS", jobs, concurrency };

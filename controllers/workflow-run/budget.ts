@@ -4,25 +4,28 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { type JobPlan, stepsOf } from "#workflows/plan.ts";
 import { stepKind } from "#workflows/steps/kinds.ts";
 
-/** Bytes of a status that still leave room for the object around it (etcd refuses 1.5 MiB). */
+/**
+ * The maximum size of a status, in bytes. It leaves space for the rest of the object, because etcd rejects objects of
+ * 1.5 MiB.
+ */
 export const maxStatusBytes = 768 * 1024;
 
 /** What a step comes to in the status once it has ended, without its outputs: name, Run, times, a short message. */
 export const stepBytes = 256;
 
-/** Characters of a message that have their place in that room. */
+/** The number of message characters that the budget reserves in advance. */
 export const shortMessage = 128;
 
 /** What a job, or an instance of a matrix, comes to besides its steps. */
 export const jobBytes = 256;
 
-/** Why outputs cannot be recorded that have no room any more. */
-export const noRoom = {
+/** The failure for outputs that no longer fit into the status. */
+export const outputsTooLarge = {
   reason: "OutputsTooLarge",
   message: "its outputs do not fit into the status of the WorkflowRun",
 } as const;
 
-/** Steps that the status lists for a job at most, those of the Actions that it uses included. */
+/** The maximum number of steps that the status lists for a job, including the steps of its Actions. */
 export function stepCount(job: JobPlan): number {
   return stepsOf(job).reduce((sum, { work }) => sum + 1 + stepKind(work).steps(work).length, 0);
 }
@@ -30,7 +33,10 @@ export function stepCount(job: JobPlan): number {
 /** What something comes to in a status, as the API server stores it: JSON in UTF-8. */
 export const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value) ?? "");
 
-/** How much the status of a WorkflowRun may still grow in a pass. Steps that are listed have their room from the beginning. */
+/**
+ * How much the status of a WorkflowRun may still grow in a pass. Space for a step is reserved as soon as the step is
+ * listed.
+ */
 export class Budget {
   readonly #status: WorkflowRunStatus | undefined;
   #left: number | undefined;

@@ -32,20 +32,20 @@ export function runNameOf(
 export function buildRun(
   context: JobContext,
   status: JobStatus,
-  place: StepListContext,
+  stepList: StepListContext,
   step: StepPlan,
   collision: number,
 ): ChildRunResult {
   const { seen, job, jobs } = context;
-  const { parent } = place;
+  const { parent } = stepList;
   const runtime = runtimeNameOf(context);
   if (!runtime.ok) return { ok: false, reason: "ExpressionFailed", message: `runs-on: ${runtime.message}` };
   const artifacts = resolveArtifacts(job, jobs, headOf(context));
   if (!artifacts.ok) return artifacts;
-  const [inherited, env, values] = [place.inherited(), stepEnv(place, step), ownValues(place, step)];
-  const fault = [inherited, env, values].find(({ ok }) => !ok);
+  const [inherited, env, values] = [stepList.inherited(), stepEnv(stepList, step), ownValues(stepList, step)];
+  const failure = [inherited, env, values].find(({ ok }) => !ok);
   if (!inherited.ok || !env.ok || !values.ok) {
-    const message = `step "${step.name}": ${fault?.ok === false ? fault.message : "it has no values"}`;
+    const message = `step "${step.name}": ${failure?.ok === false ? failure.message : "it has no values"}`;
     return { ok: false, reason: "ExpressionFailed", message };
   }
   const found = seen.runtimeOf(runtime.value);
@@ -62,6 +62,6 @@ export function buildRun(
     values: values.values,
     env: { ...inherited.env, ...env.env },
     ownAbove: parent?.env.keys(),
-    artifactInputs: isFirstToRun(place, step) ? (artifacts.inputs.get((parent ?? step).name) ?? []) : [],
+    artifactInputs: isFirstToRun(stepList, step) ? (artifacts.inputs.get((parent ?? step).name) ?? []) : [],
   });
 }

@@ -8,12 +8,12 @@ import { type JobContext, whyGone, workspaceOf } from "./job-context.ts";
 const cleanupMs = 300_000;
 
 /**
- * What becomes of steps: all that is due begins and goes on; only those whose `if` holds although the job must end; or none. The `if` is
- * asked again for a step at work, as on GitHub: one with `always()` is not ended.
+ * Which steps may run: all steps that are due, only the steps whose `if` is true even though the job must end, or none.
+ * As on GitHub, `if` is evaluated again for a running step, so a step with `always()` is not cancelled.
  */
 export type Course = "goes on" | "cleans up" | "ends";
 
-/** What becomes of the steps of a job at work. */
+/** Determines which steps of a running job may run. */
 export function courseOf(context: JobContext, job: JobStatus): Course {
   if (job.phase !== "Stopping") return "goes on";
   return mayCleanUp(context, job) ? "cleans up" : "ends";

@@ -54,7 +54,7 @@ export function holds(flag: Flag, values: () => Values): boolean {
   return asked.ok && asked.holds;
 }
 
-/** What is said of a job or step whose `if` does not hold. */
+/** The message for a job or step whose `if` is false. */
 export function notMet(condition: Condition | undefined): string {
   return `its if condition is false: ${condition?.expression.source.trim() ?? "success()"}`;
 }

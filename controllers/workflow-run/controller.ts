@@ -5,7 +5,7 @@ import { withStatus } from "#api/status.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 import { lookAgainMs } from "#controllers/behind.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { gatesWait, tell, workflowEnd } from "#controllers/status-events.ts";
+import { gatesWait, recordEvent, workflowEnd } from "#controllers/status-events.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";
 import { inSlices } from "#kube/in-slices.ts";
@@ -15,7 +15,7 @@ import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { isActive } from "#machines/derive.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
-import { createActionDesk } from "./actions/inbox.ts";
+import { createActionInbox } from "./actions/inbox.ts";
 import { advancing, type Effect } from "./advance.ts";
 import { namedChildren, namedRuns, namedWorkspaces } from "./children.ts";
 import { createGroups } from "./concurrency/groups.ts";
@@ -62,7 +62,7 @@ export function createWorkflowRunController(
   const workspaceClient = client.of(persistentWorkspaces);
   const workflowRunClient = client.of(workflowRuns);
   const sources = createSources(deps, informers);
-  const desk = createActionDesk(deps, informers);
+  const actionInbox = createActionInbox(deps, informers);
   const memories = new Map<string, Memory>();
   const family = familyOf(informers);
   const turnsOf = createGroups(informers, (run) => controller.enqueue(keyOf(run)));
@@ -70,7 +70,7 @@ export function createWorkflowRunController(
     workspaceTtlSeconds: settings.workspaceTtlSeconds,
     freeze: sources.freeze,
     onRefused: (run, name, message) => memoryOf(run.metadata.uid).refused.set(name, message),
-    waitingActions: desk.waiting,
+    waitingActions: actionInbox.waiting,
     again: (run) => controller.enqueue(keyOf(run)),
   });
   const controller = createController({ name: "workflow-run", reconcile, workers: 8, ...deps });
@@ -106,7 +106,7 @@ export function createWorkflowRunController(
   }
 
   function forget(uid: string): void {
-    desk.forget(uid);
+    actionInbox.forget(uid);
     memories.delete(uid);
     sources.forget(uid);
   }
@@ -140,8 +140,8 @@ export function createWorkflowRunController(
           const written = await workflowRunClient.update(withStatus(run, status), "status");
           informers.workflowRuns.noteWrite(written, run.metadata.resourceVersion);
           const end = workflowEnd(run.status, status);
-          for (const said of [gatesWait(run.status, status), end]) {
-            if (said !== undefined) tell(deps.recorder, workflowRuns, run, said);
+          for (const event of [gatesWait(run.status, status), end]) {
+            if (event !== undefined) recordEvent(deps.recorder, workflowRuns, run, event);
           }
           for (const field of deprecatedUse(run.status, status)) warnOfField(deps, run, field);
         },
@@ -150,9 +150,13 @@ export function createWorkflowRunController(
           if (effect.type === "answer") {
             for (const { action, name } of effect.applied) {
               const message = `${action} was applied, as requested by WorkflowAction ${name}`;
-              tell(deps.recorder, workflowRuns, seen.run, { type: "Normal", reason: "WorkflowActionApplied", message });
+              recordEvent(deps.recorder, workflowRuns, seen.run, {
+                type: "Normal",
+                reason: "WorkflowActionApplied",
+                message,
+              });
             }
-            return desk.tell(effects.stored(seen), effect.answers, seen.inbox);
+            return actionInbox.reportResults(effects.stored(seen), effect.answers, seen.inbox);
           }
           return effects.perform(effect, seen);
         },
@@ -171,7 +175,7 @@ export function createWorkflowRunController(
   async function gather(key: string): Promise<Seen | undefined> {
     const cached = informers.workflowRuns.get(key);
     if (cached === undefined || cached.metadata.deletionTimestamp !== undefined) return undefined;
-    const isBusy = desk.isBusy(cached);
+    const isBusy = actionInbox.isBusy(cached);
     // What an action is told is for ever, also when nothing is written that could conflict: so it is decided on what is.
     const run = isBusy ? await orNothing(workflowRunClient.get(cached.metadata)) : cached;
     if (run === undefined || run.metadata.uid !== cached.metadata.uid) return undefined;
@@ -190,7 +194,7 @@ export function createWorkflowRunController(
     }
     const parent = family.parentOf(run);
     const holder = family.holderOf(run);
-    const inbox = await desk.read(run);
+    const inbox = await actionInbox.read(run);
     const isRetried = inbox.pending.some(({ spec }) => spec.action === "Retry");
     const isOver = hasEnded(run.status?.phase) && !isRetried;
     const source: Source = isOver ? { kind: "over" } : await sources.of(run);
@@ -244,16 +248,17 @@ export function createWorkflowRunController(
     // Actions were looked at all the same: a run whose templates cannot be read can be stopped.
     if (seen.source.kind === "unavailable") return retry(seen.source.error);
     if (hasEnded(seen.run.status?.phase) && !hasEnded(status.phase)) return after(0, "the next attempt begins");
-    if (desk.hasTold(effects.stored(seen))) return after(0, "remove the records of completed actions");
+    if (actionInbox.hasReportedResults(effects.stored(seen)))
+      return after(0, "remove the records of completed actions");
     const times = deadlines(seen, status, now);
-    if (!hasEnded(status.phase) && isBehind(seen)) times.push(now + lookAgainMs);
+    if (!hasEnded(status.phase) && isCacheStale(seen)) times.push(now + lookAgainMs);
     return times.length === 0
       ? done
       : after(Math.min(...times) - now, "a timeout, a retry, or a child status to record");
   }
 
   /** Whether a child was read live that the caches do not know. */
-  function isBehind({ run, runs: ownRuns, workspaces, children }: Seen): boolean {
+  function isCacheStale({ run, runs: ownRuns, workspaces, children }: Seen): boolean {
     const knows = (informer: Informer<KubeObject>, found: Iterable<[string, Found<unknown>]>) =>
       [...found].every(([name, { kind }]) => kind !== "ours" || informer.get(`${run.metadata.namespace}/${name}`));
     return (
@@ -270,7 +275,7 @@ function warnOfField({ recorder, tally }: ControllerDeps, run: WorkflowRun, fiel
   tally?.count("deprecated_fields_total", { field: `spec.${field}` });
   const verbs = field === "suspend" ? "Suspend or Resume" : "Stop or Terminate";
   const message = `setting spec.${field} on a WorkflowRun that has started is deprecated; create a WorkflowAction with ${verbs} instead`;
-  tell(recorder, workflowRuns, run, { type: "Warning", reason: "DeprecatedField", message });
+  recordEvent(recorder, workflowRuns, run, { type: "Warning", reason: "DeprecatedField", message });
 }
 
 interface AnswerActions {

@@ -6,7 +6,7 @@ import { type KubeObject, keyOf } from "#api/meta.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { boundOf } from "#api/schema.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { tell } from "#controllers/status-events.ts";
+import { recordEvent } from "#controllers/status-events.ts";
 import type { Informer } from "#kube/informer.ts";
 import { runLanes } from "#kube/lanes.ts";
 import { orNothing } from "#kube/or-nothing.ts";
@@ -23,7 +23,7 @@ import { followUps } from "./follow-ups.ts";
 import { type JobContext, jobContext, runtimeNameOf } from "./job-context.ts";
 import { buildCall } from "./observe-call.ts";
 import type { Seen } from "./seen.ts";
-import { placeOf } from "./steps/context.ts";
+import { stepListOf } from "./steps/context.ts";
 import { neverClaimed } from "./steps/observe-script.ts";
 
 export interface EffectsWiring {
@@ -50,8 +50,9 @@ export interface Effects {
 }
 
 /**
- * Requests for children of one run at a time. Jobs do not wait for each other's: one whose child the API server does not take
- * holds up nobody else. As many as the clients keep connections to the API server.
+ * The maximum number of concurrent requests for the children of one run. Jobs do not wait for each other's requests, so
+ * a child that the API server does not accept blocks only its own job. The value matches the size of a client's
+ * connection pool.
  */
 export const effectsAtOnce = 16;
 
@@ -124,10 +125,10 @@ export function createEffects(
     const run = stored(seen);
     const context = contextOf({ ...seen, run }, effect.job);
     const job = memberOf(run.status?.jobs, effect.job);
-    const found = context && job && placeOf(context, job, effect);
+    const found = context && job && stepListOf(context, job, effect);
     const step = stepOf(job, effect);
     if (context === undefined || job === undefined || found === undefined || step === undefined) return undefined;
-    const built = buildRun(context, job, found.place, found.plan, step.collision ?? 0);
+    const built = buildRun(context, job, found.stepList, found.plan, step.collision ?? 0);
     return built.ok ? built.run : undefined;
   }
 
@@ -157,8 +158,8 @@ export function createEffects(
       if (!(error instanceof StatusError)) throw error;
       if (isOverQuota(error)) {
         // There is room again when something goes, which no watch tells: the pass is repeated, and whoever waits is told why.
-        const told = `${object.metadata.name} cannot be created yet: ${error.message}`;
-        tell(recorder, workflowRuns, seen.run, { type: "Warning", reason: "ChildRefused", message: told });
+        const message = `${object.metadata.name} cannot be created yet: ${error.message}`;
+        recordEvent(recorder, workflowRuns, seen.run, { type: "Warning", reason: "ChildRefused", message });
       }
       if (!isRefusal(error)) throw error;
       wiring.onRefused(seen.run, object.metadata.name, error.message);
@@ -188,8 +189,8 @@ export function createEffects(
     } catch (error) {
       // Nothing ends before this does: whoever waits for it is told why.
       if (isForbidden(error)) {
-        const told = `could not cancel Run ${run.metadata.name}: ${error.message}`;
-        tell(recorder, workflowRuns, seen.run, { type: "Warning", reason: "ChildRefused", message: told });
+        const message = `could not cancel Run ${run.metadata.name}: ${error.message}`;
+        recordEvent(recorder, workflowRuns, seen.run, { type: "Warning", reason: "ChildRefused", message });
       }
       throw error;
     }

@@ -10,7 +10,10 @@ export function passedOver(context: JobContext): { readonly continued?: true } {
   return isPassed ? { continued: true } : {};
 }
 
-/** The next attempt of a job that would fail now for that reason, if its `retry` allows one; after a Retry it counts anew. */
+/**
+ * Returns the next attempt of a job that is about to fail, if its `retry` setting allows one. A Retry action resets the
+ * count.
+ */
 export function nextAttempt(
   { job, now }: JobContext,
   { attempt = 1, opened }: JobStatus,

@@ -8,9 +8,10 @@ import { maxLevels } from "#workflows/uses.ts";
 import { memberOf } from "#workflows/values.ts";
 
 /**
- * Runs above and below a run: a job of a run may be a WorkflowRun of its own. What is said above is not copied to those below: each
- * looks it up when it is its turn, so that a crash between two writes loses nothing, and a Resume above takes nothing away that
- * somebody said below. Owners may be made to go round in a circle by hand.
+ * The ancestors and descendants of a run. A job that calls a Workflow is a separate WorkflowRun. The state of an
+ * ancestor is not copied to its descendants. Each run looks it up in its own pass, so a crash between two writes loses
+ * nothing, and resuming an ancestor does not undo a Suspend of a descendant. Hand-written owner references can form a
+ * cycle.
  */
 export interface Family {
   /** The run whose job this one is; undefined also when it is gone, and the garbage collector will come. */

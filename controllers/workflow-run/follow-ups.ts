@@ -15,7 +15,7 @@ export interface FollowUps {
   readonly unneeded: readonly PersistentWorkspace[];
 }
 
-/** It may still be at work, and was not asked to end. */
+/** Whether the Run may still be running and has not been asked to terminate. */
 export const isUnasked = ({ spec, status, metadata }: Run): boolean =>
   !isTerminal(status?.phase) && metadata.deletionTimestamp === undefined && spec.termination === undefined;
 

@@ -1,7 +1,7 @@
 import { jsonEqual } from "#api/json.ts";
 import type { FormerInstance, JobStatus } from "#api/kinds/workflow-run.ts";
 import { newJob } from "#machines/job.ts";
-import type { MatrixInstance } from "#workflows/matrix.ts";
+import type { MatrixInstance } from "#workflows/plan.ts";
 
 type Values = MatrixInstance["values"];
 

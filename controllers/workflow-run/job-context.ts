@@ -32,7 +32,10 @@ export interface JobContext {
   readonly now: number;
 }
 
-/** What the decisions about a job, or an instance of a matrix, look at between two passes; undefined when there is no such job. */
+/**
+ * Builds the context for decisions about a job or a matrix instance between two passes. Returns undefined if the job
+ * does not exist.
+ */
 export function jobContext(seen: Seen, plan: WorkflowPlan, id: string, now: number): JobContext | undefined {
   const job = planOf(plan, id);
   const jobs = seen.run.status?.jobs ?? {};

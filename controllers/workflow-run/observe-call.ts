@@ -19,7 +19,7 @@ import { firstSeen, observeAbsence, sightingDelayMs } from "./work/observe-child
 export function observeCall(
   context: JobContext,
   job: JobStatus,
-  { stored, ending, hasPlace, budget }: JobPassContext,
+  { stored, ending, canStart, budget }: JobPassContext,
 ): JobWorkflowEvent | undefined {
   const { now } = context;
   switch (job.phase) {
@@ -27,7 +27,7 @@ export function observeCall(
       return observeWaiting(context, ending);
     case "Queued":
       if (ending !== undefined) return { type: "SKIP", ...ending, now };
-      return hasPlace && isTime(job, now)
+      return canStart && isTime(job, now)
         ? { type: "START", workflowRunName: nameOf(context, job, job.collision ?? 0), now }
         : undefined;
     case "Running":
@@ -129,8 +129,8 @@ function observeEnd(
   const { now } = context;
   const { phase, reason, message, outputs } = child.status ?? { phase: "Pending" };
   if (!hasEnded(phase)) return undefined;
-  const hasRoom = budget.take(jobBytes + bytesOf(outputs ?? {}));
-  const left = hasRoom && outputs !== undefined ? { outputs } : {};
+  const fits = budget.take(jobBytes + bytesOf(outputs ?? {}));
+  const left = fits && outputs !== undefined ? { outputs } : {};
   if (job.phase === "Stopping") return { type: "CHILD_ENDED", ...left, now };
   const failed = (why: string): JobWorkflowEvent => {
     const known = instanceFailedReasons.find((each) => each === reason) ?? "JobFailed";
@@ -138,7 +138,7 @@ function observeEnd(
     return again ?? { type: "CHILD_FAILED", reason: known, message: why, ...left, ...passedOver(context), now };
   };
   if (phase === "Succeeded") {
-    if (hasRoom) return { type: "CHILD_SUCCEEDED", ...left, now };
+    if (fits) return { type: "CHILD_SUCCEEDED", ...left, now };
     return failed(
       `the outputs of WorkflowRun ${child.metadata.name} do not fit into the status of the calling WorkflowRun`,
     );

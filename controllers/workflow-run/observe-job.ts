@@ -12,15 +12,15 @@ import { courseOf } from "./cleanup.ts";
 import { nextAttempt, passedOver } from "./failure.ts";
 import { headOf, type JobContext, runtimeNameOf, whyGone, workspaceNameOf, workspaceOf } from "./job-context.ts";
 import { type Ending, type JobPassContext, observeNeeds } from "./observe-needs.ts";
-import { jobPlace } from "./steps/context.ts";
+import { jobStepList } from "./steps/context.ts";
 import { neverClaimed } from "./steps/observe-script.ts";
 import { type ChainEnd, hasStopped, leftBehind, observeSum } from "./work/observe-chain.ts";
 
-/** What is due for a job whose steps are as `job` says. */
+/** Returns the next event for a job, given the step statuses in `job`. */
 export function observeJob(
   context: JobContext,
   job: JobStatus,
-  { stored, ending, hasPlace, budget }: JobPassContext,
+  { stored, ending, canStart, budget }: JobPassContext,
 ): JobEvent | undefined {
   const { now } = context;
   switch (job.phase) {
@@ -30,7 +30,7 @@ export function observeJob(
       if (ending !== undefined) return { type: "SKIP", ...ending, now };
       return (
         observeWorkspace(context, job, stored, budget) ??
-        (hasPlace && isTime(job, now) ? { type: "START", now } : undefined)
+        (canStart && isTime(job, now) ? { type: "START", now } : undefined)
       );
     case "Running":
       return (
@@ -59,7 +59,7 @@ function observeWaiting(context: JobContext, ending: Ending | undefined, budget:
   if (needs === "wait") return undefined;
   if (context.isSuspended && (needs === "ready" || needs.type !== "SKIP")) return undefined;
   if (needs !== "ready") return needs.type === "SKIP" ? needs : { ...needs, ...passedOver(context) };
-  const failure = missingPart(context) ?? missingRoom(context, budget);
+  const failure = missingPart(context) ?? exceededBudget(context, budget);
   if (failure !== undefined) {
     const reason = cannotStartReasons.find((each) => each === failure.reason) ?? "ExpressionFailed";
     return { type: "CANNOT_START", reason, message: failure.message, ...passedOver(context), now };
@@ -78,7 +78,7 @@ function missingPart(context: JobContext): { readonly reason: string; readonly m
   return checkStores(job, ownerOf(runtime.value), plan.jobs, ownerOf, artifacts.inputs.values());
 }
 
-function missingRoom({ job, instance }: JobContext, budget: Budget): ReturnType<typeof missingPart> {
+function exceededBudget({ job, instance }: JobContext, budget: Budget): ReturnType<typeof missingPart> {
   const length = stepCount(job);
   // A matrix has taken the room of all its instances.
   if (instance !== undefined || budget.take(length * stepBytes)) return undefined;
@@ -89,7 +89,7 @@ const storeOwner = (runtime: { metadata: { name: string }; spec: object } | unde
   runtime && { name: runtime.metadata.name, spec: runtime.spec };
 
 const endOf = (context: JobContext, job: JobStatus, budget: Budget): ChainEnd => ({
-  place: jobPlace(context, job),
+  stepList: jobStepList(context, job),
   outputs: context.job.outputs,
   continued: () => passedOver(context),
   budget,
@@ -118,7 +118,7 @@ function observeStopping(
   return again ?? { type: "STEPS_ENDED", ...leftBehind(endOf(context, job, budget)) };
 }
 
-/** When a job is out of time; undefined without a limit, and when it is not at work. */
+/** Returns the time at which a job times out, or undefined if the job has no timeout or is not running. */
 export function jobDeadline({ timeoutMs }: JobContext["job"], job: JobStatus): number | undefined {
   const start = parseTime(job.startTime);
   return (job.phase !== "Running" && job.phase !== "Suspended") || timeoutMs === undefined || start === undefined

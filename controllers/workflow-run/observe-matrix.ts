@@ -5,7 +5,7 @@ import { instanceFailedReasons, type JobMatrixEvent } from "#machines/job-matrix
 import { notSucceeded } from "#machines/lib/text.ts";
 import { instancesOf } from "#workflows/matrix.ts";
 import type { StrategyPlan } from "#workflows/plan.ts";
-import { type Budget, bytesOf, jobBytes, noRoom, stepBytes, stepCount } from "./budget.ts";
+import { type Budget, bytesOf, jobBytes, outputsTooLarge, stepBytes, stepCount } from "./budget.ts";
 import { passedOver } from "./failure.ts";
 import { stillFormer } from "./instances.ts";
 import { headOf, type JobContext } from "./job-context.ts";
@@ -46,8 +46,8 @@ function observeWaiting(
   if (needs !== "ready") return needs.type === "SKIP" ? needs : { ...needs, ...passedOver(context) };
   const known = instancesOf(job.id, strategy.matrix, headOf(context));
   if (!known.ok) {
-    const place = ["matrix", ...known.path].join(".");
-    const message = `${place}: ${known.message}; ${known.advice}`;
+    const fieldPath = ["matrix", ...known.path].join(".");
+    const message = `${fieldPath}: ${known.message}; ${known.advice}`;
     return { type: "CANNOT_START", reason: "ExpressionFailed", message, ...passedOver(context), now };
   }
   const { instances } = known;
@@ -71,7 +71,7 @@ function observeInstances(
   const all = instances.map(([, status]) => status);
   if (sumOfJobs(all) === "Open") return undefined;
   const outputs = mergedOutputs(all);
-  const hasRoom = budget.takeOutputs(outputs);
+  const fits = budget.takeOutputs(outputs);
   const failed = firstFailed(instances);
   if (failed !== undefined) {
     const [id, { reason, message }] = failed;
@@ -79,15 +79,15 @@ function observeInstances(
       type: "INSTANCE_FAILED",
       reason: instanceFailedReasons.find((each) => each === reason) ?? "JobFailed",
       message: notSucceeded(`job ${id}`, { reason, message }),
-      ...(hasRoom && { outputs }),
+      ...(fits && { outputs }),
       now,
     };
   }
   if (ending !== undefined && all.some(({ phase }) => phase === "Cancelled" || phase === "Skipped")) {
-    return { type: "INSTANCES_CANCELLED", ...ending, ...(hasRoom && { outputs }), now };
+    return { type: "INSTANCES_CANCELLED", ...ending, ...(fits && { outputs }), now };
   }
-  if (hasRoom) return { type: "INSTANCES_SUCCEEDED", outputs, now };
-  return { type: "INSTANCE_FAILED", reason: "StatusTooLarge", message: noRoom.message, now };
+  if (fits) return { type: "INSTANCES_SUCCEEDED", outputs, now };
+  return { type: "INSTANCE_FAILED", reason: "StatusTooLarge", message: outputsTooLarge.message, now };
 }
 
 /** The instance that failed first. */

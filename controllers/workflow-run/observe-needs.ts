@@ -4,7 +4,7 @@ import type { JobCancelReason, JobSkipReason } from "#machines/job-status.ts";
 import type { CannotStartReason } from "#machines/step-status.ts";
 import { memberOf } from "#workflows/values.ts";
 import type { Budget } from "./budget.ts";
-import { whySuperseded } from "./concurrency/places.ts";
+import { whySuperseded } from "./concurrency/memberships.ts";
 import { asks, notMet, progressOfNeeds, unsuccessful } from "./conditions.ts";
 import { headOf, type JobContext } from "./job-context.ts";
 
@@ -23,15 +23,15 @@ export interface JobPassContext {
   /** Set while the run, or the matrix that the job is an instance of, is being ended. */
   readonly ending: Ending | undefined;
   /** Whether another job may start. */
-  readonly hasPlace: boolean;
+  readonly canStart: boolean;
   /** Its run has to end, and learns so in this pass as soon as the results of its jobs are in. */
   readonly isAboutToEnd: boolean;
   readonly budget: Budget;
 }
 
 /**
- * What ends a job while the run is ending. Nothing ends one that cleans up: whether it does, its `if` says, which is asked again of a job
- * that has begun before.
+ * Returns what ends a job while the run is ending. A cleanup job is not ended. The job's `if` determines whether it is
+ * a cleanup job, and is evaluated again if the job has already started.
  */
 export function endingOf(ending: Ending | undefined, context: JobContext, { phase }: JobStatus): Ending | undefined {
   const { job, jobs } = context;

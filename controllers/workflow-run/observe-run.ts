@@ -10,7 +10,7 @@ import { jobValues, runValues } from "#workflows/values.ts";
 import { isNeededBy, jobIn } from "./family.ts";
 import type { Seen } from "./seen.ts";
 
-/** What is due for a WorkflowRun whose jobs are as `status` says. */
+/** Returns the next event for a WorkflowRun, given the job statuses in `status`. */
 export function observeRun(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
   const event = observePhase(seen, status, now);
   return event && withOutputs(event, seen, status);
@@ -49,10 +49,12 @@ function observePhase(seen: Seen, status: WorkflowRunStatus, now: number): Workf
   }
 }
 
-/** What ends a run that has begun, or its cleaning up, without an action of its own. */
+/** Returns the event that ends a started run or its cleanup for a cause other than a WorkflowAction on that run. */
 export function observeEnding(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
   const goesOn = status.phase === "Running" || status.phase === "Suspended";
-  return (goesOn ? observeParent(seen, now) : observeHaste(seen, status, now)) ?? observeTimeout(seen, status, now);
+  return (
+    (goesOn ? observeParent(seen, now) : observeTermination(seen, status, now)) ?? observeTimeout(seen, status, now)
+  );
 }
 
 function observeSum({ run, source }: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
@@ -76,7 +78,7 @@ function observeParent({ parent, run }: Seen, now: number, haste?: "at once"): W
 }
 
 /** A run that is ending already cleans up no longer than the one that it is a job of. */
-function observeHaste(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
+function observeTermination(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
   if (status.phase !== "Stopping" || status.shutdown === "Terminate") return undefined;
   const event = observeParent(seen, now);
   return event?.type === "TERMINATE" || (event?.type === "TIME_OUT" && cleansUp(status)) ? event : undefined;

@@ -7,7 +7,10 @@ import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
 import type { Inbox } from "./actions/inbox.ts";
 import type { Turns } from "./concurrency/groups.ts";
 
-/** An object under a name that we need: ours, somebody else's, or nobody's (confirmed by a live read). */
+/**
+ * The result of looking up a child by name: it belongs to this run, it has a different owner, or a live read confirmed
+ * that it does not exist.
+ */
 export type Found<T> =
   | { readonly kind: "ours"; readonly object: T }
   | { readonly kind: "foreign" }

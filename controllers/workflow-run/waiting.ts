@@ -18,10 +18,10 @@ const ofWorkspace: Readonly<Record<string, string>> = {
 };
 
 /**
- * What a step says of its Run that waits or has ended: in words of the workflow. The Run itself says which Pod and which workspace it
- * is; the status of a workflow has none of that.
+ * Returns a step's message for its waiting or finished Run. The Run's message names the Pod and the workspace, but the
+ * status of a workflow must not expose them.
  *
- * @param boundPod the Pod of the workspace, where that is known
+ * @param boundPod the Pod that the workspace is bound to, if known
  */
 export function messageOf({ spec, status }: Run, boundPod?: string): string | undefined {
   const { reason = "", message, assignedPod, attempts = [] } = status ?? {};

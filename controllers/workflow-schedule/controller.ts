@@ -7,7 +7,7 @@ import { keyOf } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { tell } from "#controllers/status-events.ts";
+import { recordEvent } from "#controllers/status-events.ts";
 import { type Controller, createController } from "#kube/controller.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, asError, done, type Outcome } from "#kube/outcome.ts";
@@ -63,7 +63,7 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
     } catch (error) {
       if (isAlreadyExists(error)) return;
       const message = `could not create the WorkflowRun for on.schedule: ${asError(error).message}`;
-      tell(recorder, workflows, workflow, { type: "Warning", reason: "ChildRefused", message });
+      recordEvent(recorder, workflows, workflow, { type: "Warning", reason: "ChildRefused", message });
       throw error;
     }
   }

@@ -17,10 +17,10 @@ import { compilingAction, compilingWorkflow } from "#workflows/compile-workflow.
 import { type FieldError, formatErrors } from "#workflows/field-error.ts";
 import type { Templates } from "#workflows/plan.ts";
 
-/** Result of compiling one template: what the condition Valid says. */
+/** The result of compiling one template, as reported in the Valid condition. */
 export type Verdict = { readonly ok: true } | { readonly ok: false; readonly errors: readonly FieldError[] };
 
-/** The status of a template after compiling it, or undefined when it says that already. */
+/** Returns the status of a template after compiling it, or undefined if the status is already up to date. */
 export function templateStatus(
   object: Workflow | Action,
   verdict: Verdict,
@@ -48,8 +48,8 @@ export function templateStatus(
 }
 
 /**
- * Compiles every Workflow and Action when it, or something that it uses, is created, changed or deleted, and says in condition Valid what
- * came of it.
+ * Compiles each Workflow and Action when it or one of its dependencies is created, changed or deleted, and reports the
+ * result in the Valid condition.
  */
 export function createWorkflowTemplate(deps: ControllerDeps, informers: Informers): Controller {
   const controller = createController({ name: "workflow-template", reconcile, ...deps });

@@ -39,14 +39,17 @@ let lastPod = { uid: "", key: hash8("") };
 const form = /^1-([0-9a-f]{8})-(\d{1,9})-(\d{1,15})(?:~(\d{1,15})~(\d{1,15}))?(?:-([0-9a-f]{8})-([\w.]{1,400}))?$/;
 
 /** @param run {@link runKey} of the Run */
-export function encodeCursor(run: string, place: LogPosition): string {
-  const { attempt, seq, at, ends } = place;
+export function encodeCursor(run: string, logPosition: LogPosition): string {
+  const { attempt, seq, at, ends } = logPosition;
   if (attempt === 1 && seq === 0 && at === undefined) return startCursor;
   const base = `1-${run}-${attempt}-${seq}${ends === undefined ? "" : `~${ends.stdout}~${ends.stderr}`}`;
   return at === undefined ? base : `${base}-${at.pod}-${at.position}`;
 }
 
-/** What {@link encodeCursor} writes around `seq` and the end of that stream, for places that differ from this one in nothing else. */
+/**
+ * Returns the parts of {@link encodeCursor}'s result around `seq` and the end of that stream, for positions that differ
+ * only in those values.
+ */
 export function cursorParts(
   run: string,
   { attempt, at, ends = nothingDelivered }: LogPosition,
@@ -59,7 +62,8 @@ export function cursorParts(
 
 /**
  * @param run {@link runKey} of the Run
- * @throws StatusError 400 for what is no cursor, 410 for the cursor of another Run (one of the same name before this one).
+ * @throws StatusError 400 for an invalid cursor, or 410 for the cursor of another Run, such as an earlier Run with the
+ * same name.
  */
 export function decodeCursor(run: string, cursor: string): LogPosition {
   if (cursor === startCursor) return start;
@@ -69,7 +73,7 @@ export function decodeCursor(run: string, cursor: string): LogPosition {
   }
   if (of !== run) throw expired("the cursor belongs to another Run with the same name");
   const ends = stdout === undefined ? undefined : { stdout: Number(stdout), stderr: Number(stderr) };
-  const place = { attempt: Number(attempt), seq: Number(seq), ...(ends && { ends }) };
-  if (pod === undefined || position === undefined) return place;
-  return { ...place, at: { pod, position } };
+  const logPosition = { attempt: Number(attempt), seq: Number(seq), ...(ends && { ends }) };
+  if (pod === undefined || position === undefined) return logPosition;
+  return { ...logPosition, at: { pod, position } };
 }

@@ -14,7 +14,7 @@ export const expired = (message: string) =>
 
 export const tooMany = (message: string) => new StatusError(failure(429, "TooManyRequests", message), retryAfterMs);
 
-/** How the API tells a failure. */
+/** Converts an error to the StatusError that the API returns. */
 export function statusErrorOf(error: unknown): StatusError {
   if (error instanceof StatusError) return error;
   const message = errorMessage(error);

@@ -3,7 +3,7 @@ import { clockSkewMs } from "./view.ts";
 import type { Wakeup } from "./wakeup.ts";
 
 /** How long the mark at the end of an attempt is waited for, in milliseconds: from the agent over its node to the log service. */
-const patienceMs = 2000;
+const timeoutMs = 2000;
 
 /** How often the log is looked at meanwhile, in milliseconds: when nothing came for a while, less often. */
 const lookAgainMs = 50;
@@ -13,8 +13,8 @@ const lookAgainQuietMs = 250;
 const quietMs = 250;
 
 /**
- * An attempt has ended, but its last lines may still be on their way. Its agent prints a mark behind them; an agent that was
- * killed did not, so the wait has an end.
+ * Waits for the last lines of an attempt that has ended. The agent prints a marker after them. An agent that was killed
+ * prints no marker, so the wait has a timeout.
  */
 export class FinalOutputWait {
   readonly #clock: Clock;
@@ -35,7 +35,7 @@ export class FinalOutputWait {
   progressed(): void {
     const now = this.#clock.monotonic();
     this.#quietFromMs = now + quietMs;
-    if (!this.#isLongAgo) this.#untilMs = now + patienceMs;
+    if (!this.#isLongAgo) this.#untilMs = now + timeoutMs;
   }
 
   /** Whether a stream should be doubted. */

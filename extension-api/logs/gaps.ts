@@ -21,6 +21,6 @@ export class Gaps {
   }
 }
 
-/** What the log says in place of them. */
+/** The system message that replaces missing records. */
 export const missingRecords = (missing: number) =>
   `${missing} ${missing === 1 ? "record is" : "records are"} missing here: the node removed them before they were read`;

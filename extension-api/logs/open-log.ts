@@ -8,8 +8,8 @@ export interface LogSources {
 }
 
 /**
- * The log that has most of a segment: that of its Pod, or the kept one where the Pod is gone, its node does not answer, or the
- * beginning may have been rotated away.
+ * Opens the most complete log of a segment. This is the Pod's log, unless the Pod was deleted, its node does not
+ * respond, or the beginning may have been rotated away. In those cases it is the stored log.
  *
  * @throws PodGoneError, LogUnavailableError
  */

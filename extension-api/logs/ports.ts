@@ -29,8 +29,8 @@ export interface AgentLogs {
 }
 
 /**
- * A place between two lines of one agent's log, meaningful only to the adapter that gave it out. Reading on from it gives
- * exactly the lines after it. Letters, digits and dots: it is a part of cursors.
+ * A position between two lines of an agent's log, meaningful only to the adapter that returned it. Reading from it
+ * returns exactly the lines after it. It contains only letters, digits and dots, because it is part of a cursor.
  */
 export type Position = string;
 
@@ -98,7 +98,7 @@ export interface AgentLog {
   close(): Promise<void>;
 }
 
-/** There is no such Pod any more, or another one has its name. Its log went with it. */
+/** The Pod was deleted or replaced by another Pod with the same name, so its log no longer exists. */
 export class PodGoneError extends Error {
   override readonly name = "PodGoneError";
   readonly pod: string;

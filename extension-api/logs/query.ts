@@ -23,8 +23,8 @@ const known = ["follow", "tailLines", "cursor", "attempt", "sinceTime"];
 type Query = Readonly<Record<string, string | undefined>>;
 
 /**
- * @param accept the header of that name
- * @throws StatusError 400 that says what to write instead.
+ * @param accept the Accept header
+ * @throws StatusError 400 with a message that describes the valid values.
  */
 export function parseLogQuery(query: Query, accept?: string): LogQuery {
   const unknown = Object.keys(query).find((name) => !known.includes(name));

@@ -9,7 +9,7 @@ export interface Entry {
   readonly record: RecordLine;
   /** What of the record was not delivered before; undefined when it only repeats. */
   readonly fresh: RecordLine | undefined;
-  readonly place: LogPosition;
+  readonly logPosition: LogPosition;
   /** Of several records together: the place before their line. */
   readonly before?: LogPosition;
 }
@@ -18,10 +18,10 @@ export interface Entry {
 const batchEntries = 256;
 
 /**
- * Reads the records of a segment, in batches, from a place to the end there is now, or to where an attempt begins that the
- * segment does not have. Returns the place it has come to.
- * @param how.oldestMs nothing of the segment is older (milliseconds since the epoch)
- * @param how.grouped records that share a line are one entry, unless some of them were delivered before
+ * Reads the records of a segment in batches, from a position to the current end of the log or to the start of an
+ * attempt outside the segment. Returns the position that it reached.
+ * @param how.oldestMs the earliest possible time of a record in the segment, in milliseconds since the epoch
+ * @param how.grouped return records that share a line as one entry, unless some of them were already delivered
  */
 export async function* readSegment(
   log: AgentLog,
@@ -42,8 +42,8 @@ export async function* readSegment(
   // The place is in the other copy of the log, that of the Pod or the kept one: here it is found by the numbers of the records.
   let passed = position === undefined && start.at !== undefined ? 0 : seq;
   let isSeeking = passed < seq;
-  const place = (): LogPosition =>
-    placeOf(attempt, seq, ends, reached === undefined ? undefined : { pod, position: reached });
+  const logPosition = (): LogPosition =>
+    logPositionOf(attempt, seq, ends, reached === undefined ? undefined : { pod, position: reached });
   for await (const { lines, end } of log.forwards(run, position, oldestMs)) {
     const entries: Entry[] = [];
     let beyond = false;
@@ -52,11 +52,11 @@ export async function* readSegment(
       const group = grouped && !isSeeking ? RecordLine.together(line.text) : undefined;
       if (group?.attempt === attempt && attempt <= segment.to && isWhollyFresh(group, ends)) {
         reached = line.begin ?? reached;
-        const before = place();
+        const before = logPosition();
         reached = line.end;
         seq = group.seq;
         ends = endsWith(group, ends);
-        entries.push({ record: group, fresh: group, place: place(), before });
+        entries.push({ record: group, fresh: group, logPosition: logPosition(), before });
         continue;
       }
       const records = RecordLine.read(line.text);
@@ -74,14 +74,14 @@ export async function* readSegment(
         ({ attempt, seq } = record);
         const fresh = freshOf(record, ends);
         ends = endsWith(record, ends);
-        entries.push({ record, fresh, place: place() });
+        entries.push({ record, fresh, logPosition: logPosition() });
       }
     }
     if (entries.length > 0) yield entries;
     if (beyond) break;
     reached = end ?? reached;
   }
-  return place();
+  return logPosition();
 }
 
 /** The newest records of a segment. */
@@ -89,7 +89,7 @@ export interface Tail {
   /** In order. */
   readonly entries: readonly Entry[];
   /** Where to read on after them. */
-  readonly place: LogPosition;
+  readonly logPosition: LogPosition;
   /** The latest attempt whose end is marked; 0 when none is. */
   readonly ended: number;
 }
@@ -124,23 +124,23 @@ export async function readTail(
       }
       if (attempt < segment.from) break search;
       const position = isLast ? line.end : line.begin;
-      const place = { attempt, seq, ...(position !== undefined && { at: { pod, position } }) };
-      last ??= beyond ? place : { attempt, seq, ...atEnd };
+      const logPosition = { attempt, seq, ...(position !== undefined && { at: { pod, position } }) };
+      last ??= beyond ? logPosition : { attempt, seq, ...atEnd };
       if (record.last) continue;
       if (newestFirst.length >= options.count || !options.wanted(record)) break search;
       const fresh = known.add(record);
-      if (fresh !== undefined) newestFirst.push({ record, fresh, place });
+      if (fresh !== undefined) newestFirst.push({ record, fresh, logPosition });
     }
   }
   const entries = withEnds(newestFirst.reverse());
   if (last !== undefined) {
     const { attempt } = last;
-    const ends = entries.findLast(({ record }) => record.attempt === attempt)?.place.ends;
+    const ends = entries.findLast(({ record }) => record.attempt === attempt)?.logPosition.ends;
     last = { ...last, ...(ends !== undefined && { ends }) };
   }
   // A later attempt and nothing before it: it is read from the beginning, when the Run's status tells where it belongs.
   const none: LogPosition = { attempt: segment.from, seq: 0, ...(!beyond && atEnd) };
-  return { entries, place: last ?? none, ended };
+  return { entries, logPosition: last ?? none, ended };
 }
 
 function* recordsFromEnd(lines: readonly LogLine[]) {
@@ -158,7 +158,7 @@ function withEnds(entries: readonly Entry[]): Entry[] {
     if (entry.record.attempt !== attempt) ends = nothingDelivered;
     attempt = entry.record.attempt;
     ends = endsWith(entry.record, ends);
-    return ends === nothingDelivered ? entry : { ...entry, place: { ...entry.place, ends } };
+    return ends === nothingDelivered ? entry : { ...entry, logPosition: { ...entry.logPosition, ends } };
   });
 }
 
@@ -191,7 +191,7 @@ function freshOf(line: RecordLine, ends: StreamEnds): RecordLine | undefined {
   return rest && RecordLine.of(rest);
 }
 
-const placeOf = (attempt: number, seq: number, ends: StreamEnds, at: PodPosition | undefined): LogPosition => ({
+const logPositionOf = (attempt: number, seq: number, ends: StreamEnds, at: PodPosition | undefined): LogPosition => ({
   attempt,
   seq,
   ...(at !== undefined && { at }),

@@ -25,7 +25,7 @@ export interface ReaderDeps extends LogSources {
 /** A delivered item, and how far the log is delivered with it. */
 export interface Delivery {
   readonly item: ItemMembers;
-  readonly place: LogPosition;
+  readonly logPosition: LogPosition;
   /** Of an item that is several records. */
   readonly group?: { readonly records: RecordLine; readonly before: LogPosition };
 }
@@ -42,7 +42,7 @@ export class RunLogReader {
   readonly #grouped: boolean;
   readonly #signal: AbortSignal;
   readonly #wakeup = new Wakeup();
-  #place: LogPosition = start;
+  #logPosition: LogPosition = start;
   #gaps = new Gaps(1, 0);
   /** The latest attempt whose end is marked. */
   #ended = 0;
@@ -64,8 +64,8 @@ export class RunLogReader {
   }
 
   /** How far the log was read. */
-  get place(): LogPosition {
-    return this.#place;
+  get logPosition(): LogPosition {
+    return this.#logPosition;
   }
 
   /**
@@ -73,15 +73,15 @@ export class RunLogReader {
    * many records are missing: a broken connection to a busy Pod shall not be the end.
    * @throws StatusError 409 when the Pod to read on is gone, 410 when the log does not go back so far and is not followed
    */
-  async startAt(place: LogPosition): Promise<void> {
-    this.#place = place;
-    this.#gaps = new Gaps(place.attempt, place.seq);
-    const segment = segmentAt(this.#view.segments, place);
+  async startAt(logPosition: LogPosition): Promise<void> {
+    this.#logPosition = logPosition;
+    this.#gaps = new Gaps(logPosition.attempt, logPosition.seq);
+    const segment = segmentAt(this.#view.segments, logPosition);
     if (segment === undefined) return;
     const log = await this.#openOrGone(segment);
     if (log === undefined) return;
     // Opens the log also where there is nothing to look for: who cannot have it shall hear that before anything is sent.
-    if ((await log.has(positionIn(log.podUid, place), this.#view.oldestOf(segment))) || this.#follows) return;
+    if ((await log.has(positionIn(log.podUid, logPosition), this.#view.oldestOf(segment))) || this.#follows) return;
     throw expired(`the log of Pod ${segment.pod} no longer contains the cursor's position`);
   }
 
@@ -93,11 +93,11 @@ export class RunLogReader {
   async tail(count: number, admit: (item: ItemMembers) => boolean = () => true): Promise<Delivery[]> {
     const segments = this.#view.segments;
     const newestFirst: Delivery[] = [];
-    let place: LogPosition | undefined;
+    let logPosition: LogPosition | undefined;
     let full = false;
     for (const segment of segments.toReversed()) {
       const found = await this.#tailOf(segment, count - newestFirst.length);
-      place ??= found.place;
+      logPosition ??= found.logPosition;
       for (const delivery of found.deliveries.reverse()) {
         full ||= newestFirst.length >= count || !admit(delivery.item);
         if (full) break;
@@ -105,15 +105,15 @@ export class RunLogReader {
       }
       if (full || newestFirst.length >= count) break;
     }
-    await this.startAt(place ?? start);
+    await this.startAt(logPosition ?? start);
     return newestFirst.reverse();
   }
 
-  async #tailOf(segment: Segment, count: number): Promise<{ deliveries: Delivery[]; place: LogPosition }> {
+  async #tailOf(segment: Segment, count: number): Promise<{ deliveries: Delivery[]; logPosition: LogPosition }> {
     const log = await this.#openOrGone(segment);
     if (log === undefined) {
-      const place = after(segment);
-      return { deliveries: [{ item: membersOf(this.#goneItem(segment, "the log")), place }], place };
+      const logPosition = after(segment);
+      return { deliveries: [{ item: membersOf(this.#goneItem(segment, "the log")), logPosition }], logPosition };
     }
     const read = () =>
       readTail(log, this.#view.uid, segment, {
@@ -128,11 +128,11 @@ export class RunLogReader {
       this.#wakeup.reset();
       tail = await read();
     }
-    const { entries, place } = tail;
+    const { entries, logPosition } = tail;
     if (entries.length === 0 && tail.ended === 0 && !this.#view.isOpen(segment)) {
       const removed = await this.#removed(log, segment);
       if (removed !== undefined) {
-        return { deliveries: [{ item: membersOf(removed), place: after(segment) }], place: after(segment) };
+        return { deliveries: [{ item: membersOf(removed), logPosition: after(segment) }], logPosition: after(segment) };
       }
     }
     // Where fewer were found than asked for, the first that is left should be the first there was.
@@ -140,14 +140,14 @@ export class RunLogReader {
     const gaps = new Gaps(entries[0]?.record.attempt ?? 1, isAll ? 0 : undefined);
     const deliveries: Delivery[] = [];
     for (const entry of entries)
-      deliveries.push(...this.#deliver(entry, gaps, deliveries.at(-1)?.place ?? entry.place));
-    return { deliveries, place };
+      deliveries.push(...this.#deliver(entry, gaps, deliveries.at(-1)?.logPosition ?? entry.logPosition));
+    return { deliveries, logPosition };
   }
 
   /** Everything from the place on to the end there is now, in batches. */
   async *read(): AsyncGenerator<readonly Delivery[]> {
     for (;;) {
-      const segment = segmentAt(this.#view.segments, this.#place);
+      const segment = segmentAt(this.#view.segments, this.#logPosition);
       if (segment === undefined) return;
       if (this.#view.isOpen(segment)) {
         yield* this.#readOn(segment);
@@ -163,7 +163,7 @@ export class RunLogReader {
     try {
       while (!this.#signal.aborted) {
         this.#wakeup.reset();
-        const segment = segmentAt(this.#view.segments, this.#place);
+        const segment = segmentAt(this.#view.segments, this.#logPosition);
         if (segment === undefined) {
           if (this.#view.over) break;
         } else if (!this.#view.isOpen(segment)) {
@@ -220,25 +220,25 @@ export class RunLogReader {
   /** What is there of a segment whose Pod prints nothing more of it, its last words included. */
   async *#readOut(segment: Segment): AsyncGenerator<readonly Delivery[]> {
     const lastWords = this.#lastWords(segment);
-    const begun = this.#place;
+    const begun = this.#logPosition;
     try {
       for (let goesOn = true; goesOn; ) {
         this.#wakeup.reset();
-        const before = this.#place;
+        const before = this.#logPosition;
         yield* this.#readOn(segment);
-        if (this.#place.at?.position !== before.at?.position) lastWords.progressed();
+        if (this.#logPosition.at?.position !== before.at?.position) lastWords.progressed();
         if (await this.#isComplete(segment)) break;
         const isWaiting = await lastWords.wait(this.#wakeup);
         // What the node has stored is looked at once, however long the stream kept us.
         const isDoubted = this.#open?.follows && (lastWords.isQuiet || !isWaiting) && !this.#signal.aborted;
         goesOn = (isDoubted && (await this.#leaveStream(segment))) || isWaiting;
       }
-      const isNew = this.#place.attempt !== begun.attempt || this.#place.seq !== begun.seq;
+      const isNew = this.#logPosition.attempt !== begun.attempt || this.#logPosition.seq !== begun.seq;
       if (!isNew && this.#ended < segment.to && !this.#signal.aborted) {
         const log = await this.#openOrGone(segment);
         const left = { ...segment, from: Math.max(segment.from, begun.attempt) };
         const removed = log && (await this.#removed(log, left, begun.seq > 0));
-        if (removed !== undefined) yield [this.#delivered(removed, after(segment, this.#place))];
+        if (removed !== undefined) yield [this.#delivered(removed, after(segment, this.#logPosition))];
       }
     } catch (error) {
       // The Pod went while it was followed: the store may have the rest.
@@ -246,7 +246,7 @@ export class RunLogReader {
       if (!(error instanceof PodGoneError) || segment.required) throw error;
       yield [this.#delivered(this.#goneItem(segment, "the rest of the log"), after(segment))];
     }
-    if (!this.#signal.aborted) this.#place = after(segment, this.#place);
+    if (!this.#signal.aborted) this.#logPosition = after(segment, this.#logPosition);
   }
 
   async *#readOn(segment: Segment): AsyncGenerator<readonly Delivery[]> {
@@ -257,19 +257,19 @@ export class RunLogReader {
     }
     if (!this.#view.isOpen(segment)) await log.settle();
     const how = { oldestMs: this.#view.oldestOf(segment), grouped: this.#grouped };
-    const batches = readSegment(log, this.#view.uid, segment, this.#place, how);
+    const batches = readSegment(log, this.#view.uid, segment, this.#logPosition, how);
     try {
       for (;;) {
         const next = await batches.next();
         if (next.done) {
-          this.#place = next.value;
+          this.#logPosition = next.value;
           return;
         }
         const deliveries: Delivery[] = [];
         for (const entry of next.value) {
           if (entry.record.last) this.#ended = Math.max(this.#ended, entry.record.attempt);
-          deliveries.push(...this.#deliver(entry, this.#gaps, this.#place));
-          this.#place = entry.place;
+          deliveries.push(...this.#deliver(entry, this.#gaps, this.#logPosition));
+          this.#logPosition = entry.logPosition;
         }
         if (deliveries.length > 0) yield deliveries;
       }
@@ -290,7 +290,7 @@ export class RunLogReader {
 
   /** Whether everything that was printed of the segment was read. */
   async #isComplete(segment: Segment): Promise<boolean> {
-    if (this.#ended >= segment.to || this.#place.attempt > segment.to) return true;
+    if (this.#ended >= segment.to || this.#logPosition.attempt > segment.to) return true;
     return this.#open === undefined || (await this.#open.log.settle());
   }
 
@@ -298,20 +298,20 @@ export class RunLogReader {
     return new FinalOutputWait(endedMs, this.#deps.clock, this.#signal);
   }
 
-  #delivered(item: LogItem, place: LogPosition): Delivery {
-    this.#place = place;
-    return { item: membersOf(item), place };
+  #delivered(item: LogItem, logPosition: LogPosition): Delivery {
+    this.#logPosition = logPosition;
+    return { item: membersOf(item), logPosition };
   }
 
   /** The record, and before it what must be said of a gap. */
-  #deliver({ record, fresh, place, before }: Entry, gaps: Gaps, last: LogPosition): Delivery[] {
+  #deliver({ record, fresh, logPosition, before }: Entry, gaps: Gaps, last: LogPosition): Delivery[] {
     const missing = gaps.before(record);
     const isShown = fresh !== undefined && !fresh.last && this.#isWanted(fresh);
     const deliveries = isShown
-      ? [{ item: fresh.members, place, ...(before && { group: { records: fresh, before } }) }]
+      ? [{ item: fresh.members, logPosition, ...(before && { group: { records: fresh, before } }) }]
       : [];
     if (missing === 0) return deliveries;
-    return [{ item: membersOf(this.#system(missingRecords(missing), record)), place: last }, ...deliveries];
+    return [{ item: membersOf(this.#system(missingRecords(missing), record)), logPosition: last }, ...deliveries];
   }
 
   /** The log of the segment's Pod; undefined when that is gone and the Run has gone on without it. */
@@ -366,8 +366,8 @@ export class RunLogReader {
   #last(error: unknown): Delivery {
     const status = statusOf(error);
     const time = timestamp(this.#deps.clock.now());
-    const item = this.#system(`the log ends here: ${status.message}`, { attempt: this.#place.attempt, time });
-    return { item: membersOf({ ...item, status }), place: this.#place };
+    const item = this.#system(`the log ends here: ${status.message}`, { attempt: this.#logPosition.attempt, time });
+    return { item: membersOf({ ...item, status }), logPosition: this.#logPosition };
   }
 }
 

@@ -34,7 +34,7 @@ async function* items(batches: AsyncIterable<readonly string[]>): AsyncGenerator
   for await (const batch of batches) for (const line of batch) yield JSON.parse(line) as LogItem;
 }
 
-/** @throws StatusError 404, 405 or 400 for what is no request for a log. */
+/** @throws StatusError 404, 405 or 400 if this is not a valid log request. */
 export function logRequest({ method, path, query = {}, accept, signal }: ApiRequest): LogRequest {
   const [, namespace, name] = form.exec(path) ?? [];
   if (namespace === undefined || name === undefined) {

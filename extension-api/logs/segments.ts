@@ -92,11 +92,14 @@ export function isOver(run: Run, only?: number): boolean {
 }
 
 /** The segment to read next; undefined when everything there is was delivered. */
-export function segmentAt(segments: readonly Segment[], place: LogPosition): Segment | undefined {
-  return segments.find(({ to }) => to >= place.attempt);
+export function segmentAt(segments: readonly Segment[], logPosition: LogPosition): Segment | undefined {
+  return segments.find(({ to }) => to >= logPosition.attempt);
 }
 
-/** Where in a Pod's log to read on; undefined: from its beginning, since the place is in another Pod's. */
+/**
+ * Returns where to continue in a Pod's log. Returns undefined, meaning the beginning, if the position is in another
+ * Pod's log.
+ */
 export function positionIn(podUid: string, { at }: LogPosition): string | undefined {
   return at?.pod === podKey(podUid) ? at.position : undefined;
 }

@@ -110,32 +110,32 @@ export function createLogService(deps: ReaderDeps, limits: LogServiceLimits = de
 
 /** Without a cursor: what is too much is left out at the old end. */
 async function newest(reader: RunLogReader, run: string, tailLines: number): Promise<LogSnapshot> {
-  let room = roomForItems;
+  let remainingBytes = maxItemBytes;
   const deliveries = await reader.tail(tailLines, (item) => {
-    room -= itemBytes(item);
-    return room >= 0;
+    remainingBytes -= itemBytes(item);
+    return remainingBytes >= 0;
   });
-  return { items: deliveries.map(({ item }) => itemFrom(item)), cursor: encodeCursor(run, reader.place) };
+  return { items: deliveries.map(({ item }) => itemFrom(item)), cursor: encodeCursor(run, reader.logPosition) };
 }
 
 /** With a cursor: what is too much comes with the next cursor. */
 async function oldest(reader: RunLogReader, run: string): Promise<LogSnapshot> {
-  let room = roomForItems;
-  let last = reader.place;
+  let remainingBytes = maxItemBytes;
+  let last = reader.logPosition;
   const items: LogItem[] = [];
   for await (const batch of reader.read()) {
-    for (const { item, place } of batch) {
-      room -= itemBytes(item);
-      if (room < 0) return { items, cursor: encodeCursor(run, last) };
+    for (const { item, logPosition } of batch) {
+      remainingBytes -= itemBytes(item);
+      if (remainingBytes < 0) return { items, cursor: encodeCursor(run, last) };
       items.push(itemFrom(item));
-      last = place;
+      last = logPosition;
     }
   }
-  return { items, cursor: encodeCursor(run, reader.place) };
+  return { items, cursor: encodeCursor(run, reader.logPosition) };
 }
 
 /** Bytes for items in the body of a snapshot: the rest of the body takes less than 1 KiB. */
-const roomForItems = maxSnapshotBytes - 1024;
+const maxItemBytes = maxSnapshotBytes - 1024;
 
 async function* stream(
   reader: RunLogReader,
@@ -158,8 +158,8 @@ async function* stream(
   }
 }
 
-function lineOf(run: string, { item, place, group }: Delivery): string {
-  const cursor = encodeCursor(run, place);
+function lineOf(run: string, { item, logPosition, group }: Delivery): string {
+  const cursor = encodeCursor(run, logPosition);
   if (group === undefined) return withCursor(item, cursor);
   const { end = 0, bytes, stream } = group.records;
   const within = JSON.stringify(cursorParts(run, group.before, stream));

@@ -11,7 +11,9 @@ interface Watched {
   readonly stop: () => void;
 }
 
-/** Runs by live reads, and by one narrow watch for each Run that somebody follows, however many they are. */
+/**
+ * Reads Runs from the API server, with one single-object watch for each followed Run, shared by all of its followers.
+ */
 export function watchedRuns(deps: {
   readonly client: Client;
   readonly clock: Clock;

@@ -2,8 +2,8 @@ import { compareStored, type StoredAt } from "./position.ts";
 import type { StoredLine } from "./stored-lines.ts";
 
 /**
- * Leaves out what is stored up to a place. Once that place was passed everything is let through, so that a clock that is set
- * back costs nothing.
+ * Skips stored lines up to a position. After that position, every line is passed through, so no lines are lost if the
+ * clock is set back.
  */
 export class After {
   readonly #at: StoredAt | undefined;

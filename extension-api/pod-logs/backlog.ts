@@ -18,8 +18,8 @@ export interface Reader {
 }
 
 /**
- * Chunks of a stream that not all of its readers have taken yet. The fastest reader says how far it goes; whoever is more than a
- * certain number of bytes behind is left behind.
+ * The chunks of a stream that some readers have not consumed yet. The fastest reader sets the pace, and a reader that
+ * lags by more than a fixed number of bytes is dropped.
  */
 export class Backlog {
   readonly #readers = new Set<Reader>();

@@ -5,11 +5,11 @@ import type { StoredRange } from "./source.ts";
 const timeBytes = 40;
 
 /**
- * When the oldest line was stored of what the node keeps of one run of an agent's container, in milliseconds since the epoch;
- * undefined when it keeps nothing of it.
+ * Returns the time of the oldest line that the node still has for one instance of an agent's container, in milliseconds
+ * since the epoch, or undefined if the node has no lines.
  *
- * @param restarted whether there is a run of the container before this one
- * @param atMs tells which run is meant: the one that printed at that time
+ * @param restarted whether the container has a previous instance
+ * @param atMs selects the instance that was running at this time
  */
 export async function beginningMs(open: OpenStored, restarted: boolean, atMs: number): Promise<number | undefined> {
   const endOfPrevious = restarted ? await firstTime(open, { previous: true, tailLines: 1 }) : undefined;

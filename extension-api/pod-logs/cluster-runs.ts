@@ -5,7 +5,10 @@ import { isNotFound } from "#kube/transport.ts";
 import { LogUnavailableError, type Runs } from "../logs/ports.ts";
 import { watchedRuns } from "../logs/watched-runs.ts";
 
-/** The Runs of a cluster. That the service may not read them, or cannot, is no word to the caller, who has no such right either. */
+/**
+ * Reads Runs from the cluster. If the service is unable or not permitted to read them, the error is not passed on as a
+ * problem with the caller's permissions.
+ */
 export function clusterRuns(deps: {
   readonly client: Client;
   readonly clock: Clock;

@@ -7,8 +7,8 @@ import { type StoredLine, StoredLines } from "./stored-lines.ts";
 export type OpenStored = (range: StoredRange) => Promise<AsyncIterable<Buffer>>;
 
 /**
- * What the node keeps of an agent's log, from a place to the end there is now: of the run of the container before its last
- * restart, then of the one that runs. Older ones the node has deleted.
+ * Reads what the node still has of an agent's log, from a position to the current end: first the previous container
+ * instance, then the current one. The node has deleted the logs of older instances.
  */
 export class History {
   readonly #open: OpenStored;
@@ -48,7 +48,7 @@ export class History {
   }
 }
 
-/** The records of one log; none where there is no such log. */
+/** Yields the records of one log, or nothing if the log does not exist. */
 export async function* stored(open: OpenStored, range: StoredRange): AsyncGenerator<readonly StoredLine[]> {
   const lines = new StoredLines();
   for await (const piece of await orNone(open(range))) yield lines.push(piece);

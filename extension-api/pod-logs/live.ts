@@ -44,7 +44,7 @@ export class LiveLog {
   readonly #deps: LiveDeps;
   readonly #listeners = new Set<() => void>();
   readonly #readers = new Set<Reader>();
-  readonly #room = new Wakeup();
+  readonly #drained = new Wakeup();
   #backlog = new Backlog(undefined);
   #running: AbortController | undefined;
   #opened: Promise<void> = Promise.resolve();
@@ -88,7 +88,7 @@ export class LiveLog {
       if (!this.#readers.delete(reader)) return;
       backlog.leave(reader);
       if (this.#readers.size === 0) this.#stop();
-      else this.#room.wake();
+      else this.#drained.wake();
     };
     try {
       await this.#opened;
@@ -100,7 +100,7 @@ export class LiveLog {
     return {
       take: () => {
         const chunk = backlog.take(reader);
-        if (chunk === undefined) this.#room.wake();
+        if (chunk === undefined) this.#drained.wake();
         if (chunk === undefined || chunk === "lost" || after.passed) return chunk;
         return chunkOf(after.take(chunk.lines), chunk);
       },
@@ -133,7 +133,7 @@ export class LiveLog {
   #stop(): void {
     this.#running?.abort();
     this.#running = undefined;
-    this.#room.wake();
+    this.#drained.wake();
   }
 
   async #follow(at: StoredAt | undefined, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
@@ -211,20 +211,20 @@ export class LiveLog {
 
   async #push(lines: readonly StoredLine[], bytes: number, signal: AbortSignal): Promise<void> {
     this.#backlog.push(lines, bytes, this.#deps.maxBytes());
-    this.#tell();
+    this.#notifyReaders();
     for (;;) {
-      this.#room.reset();
+      this.#drained.reset();
       if (signal.aborted || this.#backlog.hasReaderAtEnd) return;
-      await this.#room.wait();
+      await this.#drained.wait();
     }
   }
 
   #end(how: "whole" | "broken"): void {
     this.#ended = how;
-    this.#tell();
+    this.#notifyReaders();
   }
 
-  #tell(): void {
+  #notifyReaders(): void {
     for (const listener of [...this.#listeners]) listener();
   }
 

@@ -67,7 +67,7 @@ export class PodLog implements AgentLog {
   }
 
   async has(position: Position | undefined, sinceMs: number): Promise<boolean> {
-    const at = placeOf(position, sinceMs);
+    const at = storedAtOf(position, sinceMs);
     if (position !== undefined && at === undefined) return false;
     if (this.#joined !== undefined && this.#joined.at === position) return true;
     // Who stays hears of what is missing from the numbers of the records.
@@ -160,7 +160,7 @@ export class PodLog implements AgentLog {
   async #joinAt(live: LiveLog, at: Position | undefined, sinceMs: number): Promise<boolean> {
     this.#joined?.reader.leave();
     this.#joined = undefined;
-    const reader = await live.join(placeOf(at, sinceMs), this.#state.restarts);
+    const reader = await live.join(storedAtOf(at, sinceMs), this.#state.restarts);
     if (reader === undefined) return false;
     if (this.#closed) reader.leave();
     else this.#joined = { reader, at };
@@ -171,7 +171,7 @@ export class PodLog implements AgentLog {
     const begun = this.#begun;
     const goesOn = begun !== undefined && begun.at === from;
     if (goesOn) this.#begun = undefined;
-    const at = placeOf(from, sinceMs);
+    const at = storedAtOf(from, sinceMs);
     const read = async () => new History(this.#options.open, at, await this.#isRestarted()).read();
     for await (const lines of goesOn ? following(begun) : await read()) {
       const last = lines.at(-1);
@@ -194,7 +194,7 @@ export class PodLog implements AgentLog {
 }
 
 /** Where to begin. */
-const placeOf = (position: Position | undefined, sinceMs: number): StoredAt | undefined =>
+const storedAtOf = (position: Position | undefined, sinceMs: number): StoredAt | undefined =>
   position === undefined ? beforeTime(sinceMs) : parsePosition(position);
 
 async function* following({ early, lines }: Begun): AsyncGenerator<readonly StoredLine[]> {

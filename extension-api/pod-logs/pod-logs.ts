@@ -23,7 +23,7 @@ export interface PodLogs extends AgentLogs {
   stats(): { readonly streams: number; readonly bytes: number };
 }
 
-/** The logs of the agents of a cluster, through its API server with the rights `get pods` and `get pods/log`. */
+/** Reads agent logs through the API server. Requires the permissions `get pods` and `get pods/log`. */
 export function podLogs(deps: PodLogsDeps): PodLogs {
   const live = new Map<string, { readonly log: LiveLog; users: number }>();
   const maxBytes = () => Math.max(leastBytes, Math.min(mostBytes, totalBytes / live.size));

@@ -13,7 +13,7 @@ export interface PodState {
 }
 
 /**
- * @returns undefined when there is no such Pod any more, or another one has its name
+ * @returns undefined if the Pod was deleted or replaced by another Pod with the same name
  * @throws LogUnavailableError
  */
 export async function podState(client: Client, pod: PodId, signal: AbortSignal): Promise<PodState | undefined> {

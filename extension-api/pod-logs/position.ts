@@ -1,8 +1,8 @@
 import type { Position } from "../logs/ports.ts";
 
 /**
- * A place in the log of a container that Kubernetes keeps: after the `nth` record that was stored at `time`. The kubelet knows
- * no offsets; what it stores with each line is the time at which the container runtime took it, in nanoseconds.
+ * A position in a container log: after the `nth` record that was stored at `time`. The kubelet has no offsets. It
+ * stores each line with the time at which the container runtime received it, in nanoseconds.
  */
 export interface StoredAt {
   /** Nanoseconds since the epoch, 19 digits (until the year 2286): texts compare as the times do. */

@@ -18,7 +18,7 @@ const partBits = 12;
 const afterUtcTime = 31;
 const longestTime = 36;
 
-/** A line of records as it is stored; its text is made when somebody asks for it. */
+/** A stored line of records. Its text is computed on demand. */
 export class StoredLine implements LogLine, StoredAt {
   readonly run: string;
   readonly time: string;

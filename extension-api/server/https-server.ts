@@ -55,7 +55,10 @@ const maxStrangers = 50;
 /** After so long without a byte the kernel begins to ask whether the other end still lives, in milliseconds. */
 const keepAliveProbeMs = 30_000;
 
-/** The HTTPS server behind an APIService: who is not the API server gets a 401, and every failure is a Status. */
+/**
+ * The HTTPS server for an APIService. Any client other than the API server gets a 401, and every failure is returned as
+ * a Status.
+ */
 export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
   const { logger } = options;
   let pair = options.pair;

@@ -21,10 +21,10 @@ export interface Peer {
 type Headers = Readonly<Record<string, string | readonly string[] | undefined>>;
 
 /**
- * Headers are believed only where the certificate of the connection is that of the API server's aggregation layer: everybody can send
- * headers.
+ * Identifies the caller. Any client can send identity headers, so they are only trusted if the connection uses the
+ * aggregation layer's client certificate.
  *
- * @param headers with a list for each repeated header (`headersDistinct`), because the name of a group can contain a comma
+ * @param headers with a list for each repeated header (`headersDistinct`), because a group name can contain a comma
  * @throws StatusError 401
  */
 export function callerOf(peer: Peer, headers: Headers, config: RequestHeaders): Caller {

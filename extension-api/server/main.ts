@@ -30,7 +30,7 @@ const certificateUse: CertificateUse = {
   without: "no log can be read and no namespace can be deleted",
 };
 
-/** `kruntimes run-extension-api`: the APIs behind the API server's aggregation layer. All replicas work. */
+/** `kruntimes run-extension-api`: serves the aggregated APIs. All replicas are active. */
 export async function main(args: readonly string[]): Promise<void> {
   const flags = parseFlags(args);
   const ports = { clock: systemClock, random: systemRandom, logger: createLogger("run-extension-api", flags.logLevel) };

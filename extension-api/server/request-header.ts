@@ -17,7 +17,7 @@ export interface RequestHeaders {
   readonly extraPrefix?: readonly string[];
 }
 
-/** @throws Error that names the member at fault */
+/** @throws Error that names the invalid key */
 export function parseRequestHeaders({ data = {} }: ConfigMap): RequestHeaders {
   const ca = data["requestheader-client-ca-file"] ?? "";
   if (!ca.includes("-----BEGIN CERTIFICATE-----")) {

@@ -15,9 +15,10 @@ export interface Outgoing {
 }
 
 /**
- * Writes a stream of records, which are lines without their ends, as fast as the reader takes them. Resolves when it is written or the reader is gone.
+ * Writes records, each a line without its newline, as fast as the client reads them. Resolves when all records are
+ * written or the client disconnects.
  *
- * @param sent told the records and bytes of each write
+ * @param sent called with the number of records and bytes of each write
  */
 export async function sendStream(
   batches: AsyncIterable<Lines>,
@@ -29,7 +30,7 @@ export async function sendStream(
     if (outgoing.destroyed) return;
     const bytes = encode(batch);
     sent(batch.records ?? batch.length, bytes.length);
-    if (!outgoing.write(bytes) && !(await room(outgoing, clock))) return;
+    if (!outgoing.write(bytes) && !(await waitForDrain(outgoing, clock))) return;
   }
   outgoing.end();
 }
@@ -46,7 +47,7 @@ function encode(lines: Lines): Buffer {
 }
 
 /** Resolves with true when there is room again, with false when the reader is gone or takes nothing. */
-function room(outgoing: Outgoing, clock: Clock): Promise<boolean> {
+function waitForDrain(outgoing: Outgoing, clock: Clock): Promise<boolean> {
   return new Promise((resolve) => {
     const settle = (has: boolean) => {
       cancel();

@@ -20,13 +20,13 @@ export const runContext: Shape = membersOf(
   ["name", "uid", "namespace", "workflow", "attempt", "reason", "message"].map((name) => [name, leaf]),
 );
 
-/** `job`: the job at work. `status` is `success`, `failure` or `cancelled`, as on GitHub. */
+/** `job`: the current job. `status` is `success`, `failure` or `cancelled`, as on GitHub. */
 export const jobContext: Shape = membersOf(
   "property",
   ["id", "status", "attempt"].map((name) => [name, leaf]),
 );
 
-/** `strategy`: the place of an instance among those of its matrix, in GitHub's words. */
+/** `strategy`: the position of an instance in its matrix, using GitHub's property names. */
 export const strategyContext: Shape = membersOf(
   "property",
   ["fail-fast", "job-index", "job-total", "max-parallel"].map((name) => [name, leaf]),
@@ -78,7 +78,10 @@ const stepContext = (outputs?: readonly string[]): Shape =>
 /** A script may write any output. */
 const scriptContext = stepContext();
 
-/** `steps` at a place: a step sees the ones before it, and the place behind the last step sees all. */
+/**
+ * Builds the `steps` context for a step index. A step sees the steps before it, and the index after the last step sees
+ * all steps.
+ */
 export function stepsContext(steps: readonly KnownStep[]): (index: number) => Members {
   // Few jobs refer to their steps, so the index is made when it is asked for.
   let byName: Map<string, number> | undefined;

@@ -34,7 +34,7 @@ export function fromData(value: data.ExpressionData): unknown {
   }
 }
 
-/** Whether the engine's value is an object or a list: it has no text of its own. */
+/** Whether the engine's value is an object or a list, which cannot be used as a string. */
 export function isStructured(value: data.ExpressionData): boolean {
   return value.kind === data.Kind.Array || value.kind === data.Kind.Dictionary;
 }

@@ -42,7 +42,7 @@ class MissingValue extends Error {
  * @param text of the field, for the position in messages
  */
 export function evaluateExpression(expression: Expression, values: ContextValues, text: string): Evaluated {
-  const failed = (error: unknown): Evaluated => ({ ok: false, message: faultAt(expression, text, error) });
+  const failed = (error: unknown): Evaluated => ({ ok: false, message: errorAt(expression, text, error) });
   try {
     const result = new StrictEvaluator(expression, values).evaluate();
     if (isStructured(result)) return failed("the value is an object or a list; wrap it in toJSON(...)");
@@ -68,7 +68,7 @@ export function evaluateValue(expression: Expression, values: ContextValues, tex
   try {
     return { ok: true, value: fromData(new StrictEvaluator(expression, values).evaluate()) };
   } catch (error) {
-    return { ok: false, message: faultAt(expression, text, error) };
+    return { ok: false, message: errorAt(expression, text, error) };
   }
 }
 
@@ -91,9 +91,11 @@ export type ConditionResult =
   | { readonly ok: false; readonly message: string };
 
 /**
- * Whether a condition holds. Here an output that nobody wrote is no value, as on GitHub: `steps.a.outputs.x == 'yes'` does not hold then.
+ * Evaluates a condition. As on GitHub, an output that was never written is null here, so `steps.a.outputs.x == 'yes'`
+ * is false.
  *
- * @param progress of an `if`: without status functions in it, nothing is asked unless all went well. Absent for other fields.
+ * @param progress only given for an `if`; a condition without status functions is only evaluated if everything so far
+ * has succeeded
  */
 export function evaluateCondition(condition: Condition, values: ContextValues, progress?: Progress): ConditionResult {
   if (progress !== undefined && !condition.asksStatus && !progress.success) return { ok: true, holds: false };
@@ -102,7 +104,7 @@ export function evaluateCondition(condition: Condition, values: ContextValues, p
     const known = progress === undefined ? functions : withStatus(progress);
     return { ok: true, holds: isTruthy(new LenientEvaluator(expression, values, known).evaluate()) };
   } catch (error) {
-    return { ok: false, message: faultAt(expression, text, error) };
+    return { ok: false, message: errorAt(expression, text, error) };
   }
 }
 
@@ -114,7 +116,7 @@ function isOfMatrix({ tree, references }: Expression): boolean {
   return false;
 }
 
-function faultAt(expression: Expression, text: string, error: unknown): string {
+function errorAt(expression: Expression, text: string, error: unknown): string {
   const { line, column } = positionAt(text, expression.start);
   const message = errorMessage(error);
   return `${text.slice(expression.start, expression.end)} at ${line}:${column}: ${message}`;

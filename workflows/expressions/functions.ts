@@ -32,7 +32,7 @@ export function isStatusFunction(name: string): boolean {
   return statusFunctions.some((status) => status === name.toLowerCase());
 }
 
-/** How things went so far at a place: what the status functions answer. */
+/** The outcome so far, which determines the results of the status functions. */
 export interface Progress {
   /** Nothing that came before failed or was cancelled. */
   readonly success: boolean;
@@ -53,7 +53,10 @@ export function withStatus(progress: Progress): Map<string, FunctionDefinition> 
   ]);
 }
 
-/** Functions that GitHub does not have. `words` is its argument as a text; scripts make words of it (script/words.ts). */
+/**
+ * Functions that GitHub does not have. `words` returns its argument as a string, which scripts split into words
+ * (script/words.ts).
+ */
 export const ownFunctions: readonly FunctionDefinition[] = [
   { name: "words", minArgs: 1, maxArgs: 1, call: (value) => new data.StringData(value?.coerceString() ?? "") },
 ];

@@ -17,10 +17,10 @@ export type ParseResult =
   | { readonly ok: false; readonly offset: number; readonly message: string; readonly advice?: string };
 
 /**
- * Parses one expression with GitHub's engine. What the engine gets wrong is put right here: columns after a string of several
- * lines, strings with more than one doubled quote, and functions that exist on every JavaScript object.
+ * Parses one expression with GitHub's engine, and works around the engine's bugs: columns after a multi-line string,
+ * strings with more than one doubled quote, and functions that exist on every JavaScript object.
  *
- * @param scope of the place: the names that may stand at the beginning of `a.b.c`, and whether status functions may
+ * @param scope the names that `a.b.c` may start with, and whether status functions are allowed
  */
 export function parseExpression(source: string, scope: Scope): ParseResult {
   if (source.length > maxKnownLength) return parse(source, scope);

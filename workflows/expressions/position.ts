@@ -1,7 +1,7 @@
 import { invalid } from "#api/validation/rule.ts";
 import type { FieldError } from "../field-error.ts";
 
-/** A place in the text of a field; both count from 1, columns in UTF-16 units as editors do. */
+/** A position in the value of a field. Both numbers start at 1, and columns count UTF-16 units, as in editors. */
 export interface Position {
   readonly line: number;
   readonly column: number;
@@ -16,8 +16,8 @@ export function positionAt(text: string, offset: number): Position {
 }
 
 /**
- * An error at a place in the text of a field: `LINE:COLUMN: message`, and below the advice the line with a caret under the place.
- * Long lines are cut around the place, tabs count as one column.
+ * Formats an error at a position in a field as `LINE:COLUMN: message`. The advice is followed by the source line with a
+ * caret under the position. Long lines are truncated around the position, and a tab counts as one column.
  */
 export function located(
   path: string,

@@ -13,7 +13,7 @@ import {
 } from "./contexts.ts";
 import type { Shape } from "./shape.ts";
 
-/** What may stand in the expressions of one place. */
+/** The names and functions that expressions in one field may use. */
 export interface Scope {
   /** The contexts by name, e.g. `steps` and `needs`. */
   readonly contexts: ReadonlyMap<string, Shape>;
@@ -30,7 +30,7 @@ const scope = (place: string, contexts: Readonly<Record<string, Shape | undefine
   return { contexts: new Map(there), status, place };
 };
 
-/** The places of a workflow outside its jobs. */
+/** The scopes of a workflow's fields outside its jobs. */
 export function workflowScopes(inputs: readonly string[], jobs: readonly NeededJob[]) {
   const known = { inputs: inputsContext(inputs), run: runContext };
   return {
@@ -40,7 +40,7 @@ export function workflowScopes(inputs: readonly string[], jobs: readonly NeededJ
   };
 }
 
-/** The places of the steps of a job or an Action. */
+/** The scopes of the steps in a job or an Action. */
 export interface StepScopes {
   /** The `if`. It is asked before the variables of the step itself are computed. */
   readonly condition: Scope;
@@ -73,7 +73,7 @@ export interface JobScopeOptions {
   readonly matrix: { readonly keys: readonly string[] | undefined } | undefined;
 }
 
-/** The places of a job, with what GitHub lets each of them see. `jobs` is another spelling of `needs`. */
+/** The scopes of a job's fields, with the contexts that GitHub provides in each. `jobs` is an alias for `needs`. */
 export function jobScopes(options: JobScopeOptions): JobScopes {
   const needs = needsContext(options.job, options.jobs, options.needs);
   const first = { needs, jobs: needs, inputs: inputsContext(options.inputs), run: runContext };
@@ -95,7 +95,7 @@ export function jobScopes(options: JobScopeOptions): JobScopes {
   };
 }
 
-/** The places of an Action. It knows nothing of the job that uses it but what `with` hands over. */
+/** The scopes of an Action's fields. An Action sees nothing of the calling job except the inputs passed in `with`. */
 export function actionScopes(inputs: readonly string[], steps: readonly KnownStep[], variables: readonly string[]) {
   const known = { inputs: inputsContext(inputs), run: runContext, job: jobContext };
   const stepsAt = stepsContext(steps);

@@ -1,10 +1,11 @@
 /**
- * What an expression may refer to at one place: a tree of names. Inner nodes list members that are known when the workflow is
- * compiled (steps, jobs); leaves are values, whose keys may be known (declared outputs) or not (outputs of a step).
+ * The tree of names that an expression may reference in one scope. Inner nodes list members that are known at compile
+ * time, such as steps and jobs. Leaves are values, whose keys may be known (declared outputs) or unknown (the outputs
+ * of a step).
  */
 export type Shape = Members | Values | Leaf;
 
-/** Members that are known, each with a shape of its own. */
+/** Members that are known at compile time, each with its own shape. */
 export interface Members {
   readonly kind: "members";
   /** What a member is called, e.g. `step`. */
@@ -17,7 +18,7 @@ export interface Members {
   explain?(name: string): string | undefined;
 }
 
-/** Values that exist only at run time, under names of their own. */
+/** Named values that exist only at run time. */
 export interface Values {
   readonly kind: "values";
   /** What a value is called, e.g. `output`. */

@@ -1,4 +1,4 @@
-/** One `${{ ... }}` in a text. Offsets are UTF-16 units from the beginning of the text. */
+/** One `${{ ... }}` in a string. Offsets count UTF-16 units from the start of the string. */
 export interface Span {
   /** Where `${{` begins and where `}}` ends. */
   readonly start: number;
@@ -15,7 +15,7 @@ export type SplitResult =
 
 const opening = "${{";
 
-/** Finds the expressions of a text. `}}` inside the quotes of a string of the expression does not end it. */
+/** Finds the expressions in a string. A `}}` inside a string literal does not end the expression. */
 export function splitTemplate(text: string): SplitResult {
   const spans: Span[] = [];
   for (let start = text.indexOf(opening); start >= 0; ) {

@@ -4,7 +4,10 @@ import { compileTemplate, type Template } from "./compile.ts";
 import { type ContextValues, evaluateTemplate, evaluateValue } from "./evaluate.ts";
 import type { Scope } from "./scopes.ts";
 
-/** A JSON value in whose texts expressions stand. A text that is one expression as a whole becomes its value, of any type. */
+/**
+ * A JSON value whose strings may contain expressions. A string that consists of a single expression evaluates to that
+ * expression's value, of any type.
+ */
 export type ValueTemplate =
   | { readonly kind: "constant"; readonly value: unknown }
   | { readonly kind: "text"; readonly template: Template }
@@ -20,8 +23,8 @@ export function compileValue(
   const errors: FieldError[] = [];
   const compile = (part: unknown, at: string): ValueTemplate => {
     if (typeof part === "string" && part.includes("${{")) {
-      const { template, errors: faults } = compileTemplate(part, scope, at);
-      errors.push(...faults);
+      const { template, errors: problems } = compileTemplate(part, scope, at);
+      errors.push(...problems);
       return { kind: "text", template };
     }
     if (typeof part !== "object" || part === null) return { kind: "constant", value: part };

@@ -7,7 +7,7 @@ import type { Where } from "../plan.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import type { Uses } from "../uses.ts";
 
-/** What the jobs of a workflow stand in. */
+/** The workflow-level context in which jobs are compiled. */
 export interface Workflow {
   readonly jobs: Readonly<Record<string, PlainJob>>;
   readonly graph: JobGraph;
@@ -18,7 +18,7 @@ export interface Workflow {
   readonly where: Where;
 }
 
-/** What the work of a job stands in. */
+/** The context in which the work of a job is compiled. */
 export interface JobCompileContext {
   readonly id: string;
   /** Path of the job. */
@@ -33,7 +33,7 @@ export interface JobKind<JobWork> {
   readonly foreign: Readonly<Partial<Record<keyof PlainJob, string>>>;
   /** Whether it has the variables of the workflow. */
   readonly inheritsEnv: boolean;
-  compile(spec: PlainJob, around: JobCompileContext): Work<CompiledWork<JobWork>>;
+  compile(spec: PlainJob, context: JobCompileContext): Work<CompiledWork<JobWork>>;
   /** All texts of it that may have expressions, without those of its steps. */
   templates(work: JobWork): readonly Template[];
 }

@@ -25,14 +25,14 @@ export const jobKind = (work: JobWork): JobKind<JobWork> => byWork[work.kind];
 const nothing: StepsWork = { kind: "steps", runsOn: { text: "", expressions: [] }, steps: [] };
 
 /** Compiles what a job does. */
-export function* compileJobWork(spec: PlainJob, around: JobCompileContext): Work<CompiledWork<JobWork>> {
-  const { id, path } = around;
+export function* compileJobWork(spec: PlainJob, context: JobCompileContext): Work<CompiledWork<JobWork>> {
+  const { id, path } = context;
   const [field, ...more] = fields.filter((key) => spec[key] !== undefined);
   const advice = "Specify exactly one of steps and uses.";
   if (field === undefined)
     return { work: nothing, errors: [required(under(path, "steps"), `job "${id}" has no steps`, advice)] };
   if (more.length > 0) return { work: nothing, errors: [invalid(path, `job "${id}" has both steps and uses`, advice)] };
   const kind: JobKind<JobWork> = byField[field];
-  const { work, errors } = yield* kind.compile(spec, around);
+  const { work, errors } = yield* kind.compile(spec, context);
   return { work, errors: [...foreignErrors(spec, kind.foreign, `a job with ${field}`, path), ...errors] };
 }

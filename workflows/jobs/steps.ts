@@ -28,9 +28,9 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
   if (name === undefined) {
     errors.push(required(at, `job "${id}" does not specify a Runtime`, "Set runs-on to the name of a Runtime."));
   }
-  const { template: runsOn, errors: faults } = compileTemplate(name ?? "", scopes.head, at);
-  errors.push(...faults);
-  if (name !== undefined && runsOn.expressions.length === 0 && faults.length === 0) {
+  const { template: runsOn, errors: problems } = compileTemplate(name ?? "", scopes.head, at);
+  errors.push(...problems);
+  if (name !== undefined && runsOn.expressions.length === 0 && problems.length === 0) {
     const known = runtimeName(runsOn, {});
     if (!known.ok) errors.push(invalid(at, known.message, "Use the name of a Runtime."));
   }

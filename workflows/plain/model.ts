@@ -17,7 +17,10 @@ export interface PlainJob extends JobSpec {
   readonly steps?: PlainStep[];
 }
 
-/** For what has several forms, which the schema of a CRD cannot say: whether it has this one. If not, `errors` says where. */
+/**
+ * Validates a field that has several possible forms, which a CRD schema cannot express. If the value does not match
+ * `form`, adds an error to `errors`.
+ */
 export function hasForm<Form extends TSchema>(
   form: Form,
   value: unknown,

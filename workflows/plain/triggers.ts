@@ -53,7 +53,7 @@ const On = optional(
 
 type Spec = Pick<WorkflowSpec, "on" | "true" | "inputs" | "outputs">;
 
-/** What `on` says, together with the inputs and outputs that stand beside it. */
+/** Normalizes `on`, and merges it with the top-level inputs and outputs. */
 export function plainTriggers(spec: Spec, path = "spec", errors: FieldError[] = []) {
   const written = spec.on ?? spec.true;
   const at = under(path, "on");

@@ -33,7 +33,10 @@ export function runtimeLanguage(spec: Pick<RuntimeSpec, "server">): Language {
   return command === undefined && type === "Injected" ? "bash" : "other";
 }
 
-/** The language of a script on a Runtime; `undefined` while the Runtime is not known and the script does not say. */
+/**
+ * Returns the language of a script on a Runtime, or `undefined` if the Runtime is unknown and the script has no `#!`
+ * line.
+ */
 export function languageOf(text: string, runtime: Language | undefined): Language | undefined {
   return shebangLanguage(text) ?? runtime;
 }

@@ -24,8 +24,8 @@ const beforeRegExp = new Set(
 );
 
 /**
- * Places expressions in JavaScript: in code the value is the string `process.env[...]`, in a template it is filled in. Strings in
- * quotes and regular expressions are refused.
+ * Substitutes expressions in JavaScript. In code, the value becomes the string `process.env[...]`. In a template
+ * literal, it is interpolated. Expressions in quoted strings and regular expressions are rejected.
  */
 export function placeInNode(text: string, spans: readonly Span[]): readonly Placement[] | LostTrack {
   const reader = new NodeReader(text, spans);

@@ -1,6 +1,6 @@
 import type { Span } from "../expressions/template.ts";
 
-/** How an expression is written at its place in a script, or why it cannot stand there. */
+/** How to write an expression at its position in a script, or why it is not allowed there. */
 export type Placement = { readonly write: (variable: string) => string } | Refusal;
 
 export interface Refusal {
@@ -8,7 +8,10 @@ export interface Refusal {
   readonly advice: string;
 }
 
-/** The script cannot be followed, so that no place in it is certain. Thrown inside a reader, returned by its placer. */
+/**
+ * The script cannot be parsed, so the quoting of its expressions is unknown. A reader throws this error, and its placer
+ * returns it.
+ */
 export class LostTrack extends Error {
   override readonly name = "LostTrack";
   readonly offset: number;
@@ -24,7 +27,7 @@ export class LostTrack extends Error {
 /** Reads a script of one language and answers for each expression, in order, or that it cannot follow the script. */
 export type Placer = (text: string, spans: readonly Span[]) => readonly Placement[] | LostTrack;
 
-/** Walks through a text that has expressions in it. Readers of languages build on it. */
+/** Walks through a string that contains expressions. The reader for each language builds on this class. */
 export class Cursor {
   readonly text: string;
   readonly placements: Placement[] = [];

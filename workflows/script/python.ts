@@ -16,8 +16,8 @@ const inString: Refusal = {
 const stringStart = /[rRbBuUfFtT]{0,2}("""|'''|"|')/y;
 
 /**
- * Places expressions in Python: in code the value is a string, `os.environ[...]`. Strings are refused, formatted ones too: their
- * text would need another spelling of the value than their code.
+ * Substitutes expressions in Python. In code, the value becomes the string `os.environ[...]`. Expressions in strings
+ * are rejected. This includes f-strings, whose text and code parts would need different forms of the value.
  */
 export function placeInPython(text: string, spans: readonly Span[]): readonly Placement[] | LostTrack {
   const reader = new PythonReader(text, spans);

@@ -19,7 +19,7 @@ export interface HereDocument {
 /** Where a here-document is announced, and where its text begins and ends. */
 type Extent = Readonly<Record<"offset" | "start" | "end", number>>;
 
-/** The here-document with a quoted delimiter for which an expression is refused. */
+/** Returns the here-document with a quoted delimiter that caused an expression to be rejected. */
 export const inQuotedDocument = (placement: Placement): Extent | undefined =>
   "document" in placement ? (placement.document as Extent) : undefined;
 

@@ -1,6 +1,6 @@
 import type { Placement, Refusal } from "./placement.ts";
 
-/** How a reference to the variable is written at each place of a shell script. */
+/** How to reference the variable in each quoting context of a shell script. */
 export const places = {
   unquoted: { write: (name) => `"\${${name}}"` },
   double: { write: (name) => `\${${name}}` },
@@ -8,7 +8,7 @@ export const places = {
   dollarSingle: { write: (name) => `'"\${${name}}"$'` },
 } as const satisfies Readonly<Record<string, Placement>>;
 
-/** Why an expression cannot stand at a place, whatever command it belongs to. */
+/** Why an expression is not allowed in a shell context, regardless of the command. */
 export const refusals = {
   arithmetic: {
     message: "the shell evaluates this value as arithmetic, which can run commands",

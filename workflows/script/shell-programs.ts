@@ -37,8 +37,8 @@ export function runsNextWord(words: readonly string[]): string | undefined {
   for (const { program, flag, anywhere } of interpreters) {
     const at = words.findLastIndex((word) => program.test(nameOf(word)));
     if (at < 0) continue;
-    const behind = words.slice(at + 1);
-    const given = anywhere ? behind.slice(-1) : behind.every(isOption) ? behind : [];
+    const following = words.slice(at + 1);
+    const given = anywhere ? following.slice(-1) : following.every(isOption) ? following : [];
     const found = given.find((word) => flag.test(word));
     if (found !== undefined) return `${nameOf(words[at] ?? "")} ${found}`;
   }
@@ -52,8 +52,9 @@ export function runsInput(words: readonly string[]): string | undefined {
   for (const { program, input } of interpreters) {
     const at = words.findLastIndex((word) => program.test(nameOf(word)));
     if (at < 0 || !input) continue;
-    const behind = words.slice(at + 1);
-    if (behind.every(isOption) || behind.includes("-") || behind.includes("-s")) return nameOf(words[at] ?? "");
+    const following = words.slice(at + 1);
+    if (following.every(isOption) || following.includes("-") || following.includes("-s"))
+      return nameOf(words[at] ?? "");
   }
   return sshCommand(words)?.length === 0 ? "the remote shell of ssh" : undefined;
 }

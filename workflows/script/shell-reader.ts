@@ -6,7 +6,7 @@ import type { WordSink } from "./shell-words.ts";
 
 const calculates = new Set(["-eq", "-ne", "-lt", "-le", "-gt", "-ge"]);
 
-/** Follows a shell script far enough to know how each place is quoted and which command it belongs to. */
+/** Parses enough of a shell script to know how each expression is quoted and which command it belongs to. */
 export class ShellReader extends ShellDocuments {
   /** The lists that are open, the innermost last. */
   readonly #lists: ShellList[] = [];

@@ -20,7 +20,7 @@ export const arrayOf = (name: string): string =>
 
 export type Encoded = { readonly ok: true; readonly value: string } | { readonly ok: false; readonly message: string };
 
-/** The words of a text as a variable hands them to a script. */
+/** Splits a string into words, and encodes them as the value of a script variable. */
 export function encodeWords(text: string, form: WordsForm): Encoded {
   const found = splitWords(text);
   if (typeof found === "string") return { ok: false, message: found };

@@ -6,7 +6,7 @@ import type { StepPlan } from "../plan.ts";
 import type { Language } from "../script/language.ts";
 import type { Uses } from "../uses.ts";
 
-/** What the work of a step stands in. */
+/** The context in which the work of a step is compiled. */
 export interface StepCompileContext {
   readonly scopes: Pick<StepScopes, "rest">;
   /** Path of the step. */
@@ -27,7 +27,7 @@ export interface StepKind<Work> {
   readonly foreign: Readonly<Partial<Record<keyof StepSpec, string>>>;
   /** Its `type` for node field selectors. */
   readonly node: "Step" | "Gate";
-  compile(spec: StepSpec, around: StepCompileContext): CompiledWork<Work>;
+  compile(spec: StepSpec, context: StepCompileContext): CompiledWork<Work>;
   /** All texts of it that may have expressions. */
   templates(work: Work): readonly Template[];
   /** Steps that it consists of: the status lists them below it. */

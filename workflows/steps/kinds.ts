@@ -25,8 +25,8 @@ export function stepKind<W extends Work>(work: W): StepKind<W> {
 }
 
 /** Compiles what a step does. */
-export function compileWork(spec: StepSpec, around: StepCompileContext): CompiledWork<Work> {
-  const { path } = around;
+export function compileWork(spec: StepSpec, context: StepCompileContext): CompiledWork<Work> {
+  const { path } = context;
   const [field, ...more] = fields.filter((key) => spec[key] !== undefined);
   const advice = "Specify exactly one of run, uses and suspend.";
   if (field === undefined)
@@ -37,6 +37,6 @@ export function compileWork(spec: StepSpec, around: StepCompileContext): Compile
   }
   const { foreign, compile } = byField[field];
   const misplaced = foreignErrors(spec, foreign, `a step with ${field}`, path);
-  const { work, errors } = compile(spec, around);
+  const { work, errors } = compile(spec, context);
   return { work, errors: [...misplaced, ...errors] };
 }

@@ -16,19 +16,19 @@ export const scriptStep: StepKind<ScriptWork> = {
     with: "Use env to set variables. The with field only passes inputs to an Action.",
   },
   node: "Step",
-  compile(spec, around) {
-    const { work, errors } = compileRun(spec, around);
+  compile(spec, context) {
+    const { work, errors } = compileRun(spec, context);
     const written = spec["working-directory"];
     if (written === undefined) return { work, errors };
-    const directory = compileTemplate(written, around.scopes.rest, under(around.path, "working-directory"));
+    const directory = compileTemplate(written, context.scopes.rest, under(context.path, "working-directory"));
     return { work: { ...work, directory: directory.template }, errors: [...errors, ...directory.errors] };
   },
   templates: ({ run, directory }) => (directory === undefined ? [run] : [run, directory]),
   steps: () => [],
 };
 
-function compileRun({ run: text = "", shell }: StepSpec, around: StepCompileContext): CompiledWork<ScriptWork> {
-  const { path: step, scopes, runtime } = around;
+function compileRun({ run: text = "", shell }: StepSpec, context: StepCompileContext): CompiledWork<ScriptWork> {
+  const { path: step, scopes, runtime } = context;
   const path = under(step, "run");
   const known = shells.find((name) => name === shell);
   const errors: FieldError[] = [];
@@ -43,10 +43,10 @@ function compileRun({ run: text = "", shell }: StepSpec, around: StepCompileCont
   const shellPart = known === undefined ? {} : { shell: known };
   // Most scripts have no expression: then nobody needs to know what they may refer to.
   if (!text.includes("${{")) return { work: { kind: "run", run: { text, expressions: [] }, ...shellPart }, errors };
-  const { template, errors: faults } = compileTemplate(text, scopes.rest, path, "anywhere");
-  errors.push(...faults);
+  const { template, errors: problems } = compileTemplate(text, scopes.rest, path, "anywhere");
+  errors.push(...problems);
   const language = known ?? languageOf(text, runtime);
-  if (faults.length === 0 && language !== undefined) {
+  if (problems.length === 0 && language !== undefined) {
     const script = compileScript(template, language, path, { shell: known });
     if (!script.ok) errors.push(...script.errors);
   }

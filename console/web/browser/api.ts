@@ -1,6 +1,6 @@
 import { intentHeader, type Refusal, tokenExpiredReason } from "#console/protocol.ts";
 
-/** The console's server, or the cluster behind it, said no. */
+/** The console server or the cluster rejected a request. */
 export class RefusedError extends Error {
   override readonly name = "RefusedError";
   readonly refusal: Refusal;

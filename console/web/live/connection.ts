@@ -13,7 +13,7 @@ const retryMs = 5000;
 interface Topic {
   /** What is asked for now; a log goes on where it broke. */
   ask(): { readonly watch: Selection } | { readonly log: LogTopic };
-  heard(told: ServerMessage): void;
+  onMessage(serverMessage: ServerMessage): void;
   /** The connection broke and is there again: everything is told anew. */
   again(): void;
 }
@@ -76,15 +76,15 @@ function connect(): void {
   };
   next.onmessage = ({ data }) => {
     if (socket !== next) return;
-    const told = JSON.parse(String(data)) as ServerMessage;
-    const topic = topics.get(told.id);
-    if (told.error?.code === 401) {
+    const serverMessage = JSON.parse(String(data)) as ServerMessage;
+    const topic = topics.get(serverMessage.id);
+    if (serverMessage.error?.code === 401) {
       void checkSession();
       after(retryMs, () => socket === next && void reconnect(next));
-    } else if (told.error?.code === 503) {
-      after(retryMs, () => socket === next && next.readyState === WebSocket.OPEN && resume(told.id));
-    } else if (told.error !== undefined || told.end) topics.delete(told.id);
-    topic?.heard(told);
+    } else if (serverMessage.error?.code === 503) {
+      after(retryMs, () => socket === next && next.readyState === WebSocket.OPEN && resume(serverMessage.id));
+    } else if (serverMessage.error !== undefined || serverMessage.end) topics.delete(serverMessage.id);
+    topic?.onMessage(serverMessage);
   };
   next.onclose = ({ code }) => {
     if (socket !== next) return;

@@ -74,11 +74,11 @@ export function useLog(topic: LogTopic | undefined): Log {
         last = {};
         publish();
       },
-      heard(told) {
-        const { log = [] } = told;
+      onMessage(serverMessage) {
+        const { log = [] } = serverMessage;
         reader.take(log);
         cursor = log.at(-1)?.cursor ?? cursor;
-        last = told;
+        last = serverMessage;
         // The first lines are shown at once; then nobody reads as fast as a program prints.
         if (version === 0) publish();
         else cancel ??= after(gatherMs, publish);

@@ -44,21 +44,21 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
       again: () => {
         anew = new Set();
       },
-      heard(told: ServerMessage) {
-        for (const object of (told.set ?? []) as T[]) {
+      onMessage(serverMessage: ServerMessage) {
+        for (const object of (serverMessage.set ?? []) as T[]) {
           const { namespace = "", name } = object.metadata;
           objects.set(`${namespace}/${name}`, object);
           anew?.add(`${namespace}/${name}`);
         }
-        for (const gone of told.gone ?? []) objects.delete(gone);
-        if (told.synced) {
+        for (const gone of serverMessage.gone ?? []) objects.delete(gone);
+        if (serverMessage.synced) {
           if (anew !== undefined) for (const old of [...objects.keys()]) if (!anew.has(old)) objects.delete(old);
           anew = undefined;
           synced = true;
         }
-        error = told.error;
+        error = serverMessage.error;
         // The beginning of a long list is shown at once, and the rest together: each part would move all rows.
-        const isFirst = objects.size === (told.set ?? []).length;
+        const isFirst = objects.size === (serverMessage.set ?? []).length;
         if (synced || isFirst || error !== undefined) publish();
         else cancel ??= after(gatherMs, publish);
       },

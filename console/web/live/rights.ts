@@ -4,19 +4,22 @@ import { ask, pathTo } from "../browser/api.ts";
 
 const none: Permissions = { act: false, start: false };
 
-/** What whoever looks may do in a namespace. Not known is not allowed; the API server would say no anyway. */
-export function useRights(namespace: string): Permissions {
-  const [rights, setRights] = useState(none);
+/**
+ * Returns what the user may do in a namespace. Until that is known, nothing is allowed. The API server enforces the
+ * permissions in any case.
+ */
+export function usePermissions(namespace: string): Permissions {
+  const [permissions, setPermissions] = useState(none);
   useEffect(() => {
     let isOver = false;
-    setRights(none);
+    setPermissions(none);
     ask<Permissions>("GET", pathTo("rights", namespace)).then(
-      (answer) => !isOver && setRights(answer),
+      (answer) => !isOver && setPermissions(answer),
       () => {},
     );
     return () => {
       isOver = true;
     };
   }, [namespace]);
-  return rights;
+  return permissions;
 }

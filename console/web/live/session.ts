@@ -5,11 +5,11 @@ import { onUnauthorized, RefusedError, send } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 import { loginHandover, logouts, storeCookies, withLoginLock } from "../browser/login-storage.ts";
 
-/** Who looks: undefined until it is known, null when nobody is logged in. */
+/** The current user: undefined while loading, and null when logged out. */
 export const session = signal<SessionInfo | null | undefined>(undefined);
 
-/** Why nobody is logged in, when there is more to tell than that. */
-export const farewell = signal<string | undefined>(undefined);
+/** Explains why the user was logged out, if there is a specific reason. */
+export const logoutMessage = signal<string | undefined>(undefined);
 
 /** The shortest pause between two attempts to refresh the token, in milliseconds. */
 const refreshPauseMs = 5000;
@@ -68,7 +68,7 @@ const expiryMessage = (): string =>
 
 function endSession(why: string | undefined): void {
   cancelCheck();
-  if (session.value) farewell.value = why;
+  if (session.value) logoutMessage.value = why;
   session.value = null;
 }
 
@@ -77,7 +77,7 @@ export async function logIn(token: string): Promise<void> {
   await withLoginLock(async () => {
     const overflow = await send<OverflowCookies | "">("POST", "/api/session", { token });
     if (overflow !== "") await storeCookies(overflow);
-    farewell.value = undefined;
+    logoutMessage.value = undefined;
     await check();
   });
 }
@@ -98,7 +98,7 @@ const ssoTroubles: Readonly<Record<string, string>> = {
     "Your token is too large for the console. Ask your administrator to include fewer groups in it, or log in with the token of a ServiceAccount.",
 };
 
-/** `krt console` prints a link with its key behind `#`, which browsers tell nobody. */
+/** `krt console` prints a link with its key in the URL fragment, which browsers never send to a server. */
 export async function begin(): Promise<void> {
   const handover = loginHandover();
   if (handover !== undefined) {
@@ -114,13 +114,13 @@ export async function begin(): Promise<void> {
     try {
       return await logIn(key);
     } catch (error) {
-      farewell.value = errorMessage(error);
+      logoutMessage.value = errorMessage(error);
     }
   }
-  const trouble = /^#login=(.+)$/.exec(location.hash)?.[1];
-  if (trouble !== undefined) {
+  const loginError = /^#login=(.+)$/.exec(location.hash)?.[1];
+  if (loginError !== undefined) {
     history.replaceState(null, "", location.pathname + location.search);
-    farewell.value = ssoTroubles[trouble];
+    logoutMessage.value = ssoTroubles[loginError];
   }
   await checkSession();
   if (session.value === undefined) session.value = null;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { nextMoves, passedStates } from "#machines/lib/reach.ts";
-import { placeChart } from "./chart.ts";
+import { layOutChart } from "./chart.ts";
 
 const run = describe(lifecycle("run").machine);
 const job = describe(lifecycle("job").machine);
@@ -21,7 +21,7 @@ test("a state that does not exist is after nothing", () => {
 });
 
 test("the way is drawn with what was seen, and what can still come", () => {
-  const { states, moves, width, height } = placeChart(run, "Running", undefined, ["Running"]);
+  const { states, moves, width, height } = layOutChart(run, "Running", undefined, ["Running"]);
   const standing = Object.fromEntries(states.map((state) => [state.name, state.standing]));
   expect(standing).toMatchObject({ Pending: "passed", Scheduled: "passed", Running: "now", Succeeded: "ahead" });
   expect(moves.filter(({ isTaken }) => isTaken).map(({ from, to }) => `${from} ${to}`)).toEqual([

@@ -37,8 +37,8 @@ export interface PlacedChart {
 export const stateHeight = 32;
 const characterWidth = 8;
 
-/** Gives each state its place; `seen` are states that were observed, in their order, with the one that it is in now as the last. */
-export function placeChart(
+/** Computes the position of each state. `seen` lists the observed states in order, ending with the current state. */
+export function layOutChart(
   model: ChartModel,
   state: string,
   reason: string | undefined,

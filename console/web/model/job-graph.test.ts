@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { jobsOf, placeJobs } from "./job-graph.ts";
+import { jobsOf, layOutJobs } from "./job-graph.ts";
 
 const planned = [
   { id: "build", needs: [], steps: [{ name: "compile", chart: "step" as const }] },
@@ -32,7 +32,7 @@ test("jobs that have not begun are there, instances stand in their job, and jobs
 });
 
 test("what is waited for stands to the left, and an arrow leads from it", () => {
-  const { jobs, edges, width, height } = placeJobs(jobsOf(planned, {}), planned);
+  const { jobs, edges, width, height } = layOutJobs(jobsOf(planned, {}), planned);
   const lefts = jobs.map(({ x }) => x);
   expect(lefts).toEqual([...lefts].sort((a, b) => a - b));
   expect(new Set(lefts).size).toBe(3);
@@ -51,7 +51,7 @@ test("a job with 256 instances has room for all of them", () => {
     Array.from({ length: 256 }, (_, index) => [`check.${index}`, { phase: "Waiting" as const }]),
   );
   const jobs = jobsOf(planned, { check: { phase: "Running", instances: 256 }, ...statuses });
-  const [, check] = placeJobs(jobs, planned).jobs;
+  const [, check] = layOutJobs(jobs, planned).jobs;
   expect(check?.instances).toHaveLength(256);
   expect(check?.height).toBeGreaterThan(16 * 13);
 });

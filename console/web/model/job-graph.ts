@@ -33,7 +33,10 @@ const height = 56;
 export const instancesInRow = 16;
 const rowHeight = 13;
 
-/** Jobs with what is known of each: those that are planned, in their order, then others of which the status tells. */
+/**
+ * Returns the jobs with their known status: first the planned jobs in order, then any other jobs that appear in the
+ * status.
+ */
 export function jobsOf(planned: readonly PlannedJob[], statuses: Readonly<Record<string, JobStatus>>): GraphJob[] {
   const isInstance = (id: string) => {
     const at = id.lastIndexOf(".");
@@ -51,8 +54,8 @@ export function jobsOf(planned: readonly PlannedJob[], statuses: Readonly<Record
   });
 }
 
-/** Gives each job its place: from left to right, what is waited for first. */
-export function placeJobs(jobs: readonly GraphJob[], planned: readonly PlannedJob[]): PlacedGraph {
+/** Computes the position of each job. Dependencies appear to the left of the jobs that need them. */
+export function layOutJobs(jobs: readonly GraphJob[], planned: readonly PlannedJob[]): PlacedGraph {
   const graph = new Graph().setGraph({ rankdir: "LR", nodesep: 16, ranksep: 56, marginx: 8, marginy: 8 });
   graph.setDefaultEdgeLabel(() => ({}));
   for (const { id, instances } of jobs) {
@@ -81,7 +84,7 @@ interface Box {
   readonly height: number;
 }
 
-/** What dagre tells of an arrow. */
+/** An edge as dagre returns it. */
 export interface Edge {
   readonly points: readonly { readonly x: number; readonly y: number }[];
 }

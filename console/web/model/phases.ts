@@ -3,7 +3,7 @@ import type { JobPhase, StepPhase, WorkflowRunPhase } from "#api/kinds/workflow-
 
 export type AnyPhase = WorkflowRunPhase | JobPhase | StepPhase | RunPhase;
 
-/** How a phase looks. Each look has a shape of its own: colors alone tell some people nothing. */
+/** The appearance of a phase. Each has a distinct shape, because not everyone can distinguish colors. */
 export type Look = "waiting" | "running" | "paused" | "ending" | "good" | "bad" | "left";
 
 const looks: Readonly<Record<string, Look>> = {

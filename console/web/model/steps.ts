@@ -1,7 +1,7 @@
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import type { PlannedJob, PlannedStep } from "#console/protocol.ts";
 
-/** A step as the page lists it: also those of an Action that a step uses. */
+/** A step as the page lists it. The list includes the steps of Actions. */
 export interface ShownStep extends Omit<StepStatus, "steps"> {
   /** Tells it apart in its job: `build`, or `build/compile` in the Action that `build` uses. */
   readonly path: string;
@@ -25,7 +25,7 @@ export function shownSteps(job: JobStatus | undefined, planned: PlannedJob | und
 
 const isInteresting = ({ phase }: ShownStep) => ["Failed", "Running", "Suspended", "Stopping"].includes(phase);
 
-/** The step that the address names, else the one that people come for: what has failed or goes on, best one with a log. */
+/** Returns the step that the URL names. Otherwise returns a failed or running step, preferably one with a log. */
 export function chosenStep(steps: readonly ShownStep[], path: string | undefined): ShownStep | undefined {
   const withLog = ({ runName }: ShownStep) => runName !== undefined;
   return (

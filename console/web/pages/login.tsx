@@ -3,9 +3,9 @@ import { errorMessage } from "#api/error-message.ts";
 import type { Logins } from "#console/protocol.ts";
 import { ask } from "../browser/api.ts";
 import { useTitle } from "../browser/page.ts";
-import { farewell, logIn } from "../live/session.ts";
+import { logIn, logoutMessage } from "../live/session.ts";
 
-/** Where people get in; the page behind it stays what it was. */
+/** The login form. After logging in, the user stays on the page that they requested. */
 export function Login() {
   const [token, setToken] = useState("");
   const [error, setError] = useState<string>();
@@ -26,9 +26,9 @@ export function Login() {
   return (
     <main class="login">
       <h1>kruntimes</h1>
-      {farewell.value !== undefined && (
+      {logoutMessage.value !== undefined && (
         <p class="notice" role="status">
-          {farewell.value}
+          {logoutMessage.value}
         </p>
       )}
       {singleSignOn && (

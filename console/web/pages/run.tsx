@@ -2,11 +2,11 @@ import { useLocation } from "preact-iso";
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { objectPath, runPath, withQuery } from "../model/paths.ts";
-import { Behind } from "../parts/detail-tabs.tsx";
+import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { LogView } from "../parts/log-view.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
-import { Ago, Lasted } from "../parts/time.tsx";
+import { Ago, Duration } from "../parts/time.tsx";
 import { Artifacts, Outputs } from "../parts/values.tsx";
 import { Why } from "../parts/why.tsx";
 
@@ -23,7 +23,7 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
             <h1>{name}</h1>
             <p class="facts">
               <Phase phase={state} />
-              <Lasted of={status} />
+              <Duration of={status} />
               <span>
                 Runtime <a href={objectPath("runtimes", namespace, spec.runtime)}>{spec.runtime}</a>
               </span>
@@ -54,7 +54,7 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
               line={/^\d+$/.test(query.line ?? "") ? Number(query.line) : undefined}
               onLine={(line) => route(withQuery(url, { line: String(line) }), true)}
             />
-            <Behind
+            <DetailTabs
               resource="runs"
               namespace={namespace}
               name={name}

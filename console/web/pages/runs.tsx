@@ -5,7 +5,7 @@ import { objectPath, runPath } from "../model/paths.ts";
 import { ObjectList } from "../parts/object-list.tsx";
 import { Phase } from "../parts/phase.tsx";
 import type { Column } from "../parts/table.tsx";
-import { Ago, Lasted } from "../parts/time.tsx";
+import { Ago, Duration } from "../parts/time.tsx";
 
 export const runColumns: readonly Column<Run>[] = [
   { title: "Phase", cell: ({ status }) => <Phase phase={status?.phase ?? "Pending"} /> },
@@ -26,7 +26,7 @@ export const runColumns: readonly Column<Run>[] = [
       return owner === undefined ? null : <a href={runPath(namespace, owner, all?.[labels.job])}>{owner}</a>;
     },
   },
-  { title: "Duration", cell: ({ status }) => <Lasted of={status} /> },
+  { title: "Duration", cell: ({ status }) => <Duration of={status} /> },
   { title: "Created", cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
 

@@ -4,8 +4,8 @@ import { annotations, labels } from "#api/labels.ts";
 import { capacityOf, replicasOf } from "#api/runtimes.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { useObjects } from "../live/objects.ts";
-import { Behind } from "../parts/detail-tabs.tsx";
-import { Trouble } from "../parts/error-message.tsx";
+import { DetailTabs } from "../parts/detail-tabs.tsx";
+import { ErrorMessage } from "../parts/error-message.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
@@ -44,7 +44,7 @@ export function RuntimePage({ namespace, name }: RuntimePageProps) {
               </p>
             ))}
           <Work namespace={namespace} name={name} slots={capacityOf(runtime.spec)?.runs ?? 0} />
-          <Behind
+          <DetailTabs
             resource="runtimes"
             namespace={namespace}
             name={name}
@@ -86,9 +86,9 @@ function Work({ namespace, name, slots }: RuntimePageProps & { readonly slots: n
           empty={pods.synced ? "This Runtime has no Pods." : "Loading…"}
         />
       ) : (
-        <Trouble error={pods.error} />
+        <ErrorMessage error={pods.error} />
       )}
-      {runs.error !== undefined && <Trouble error={runs.error} />}
+      {runs.error !== undefined && <ErrorMessage error={runs.error} />}
       <h2>Active Runs</h2>
       <Table
         columns={runColumns}

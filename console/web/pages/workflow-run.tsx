@@ -6,18 +6,18 @@ import { isUnconfirmed } from "#api/workflow-phases.ts";
 import type { PlannedJob } from "#console/protocol.ts";
 import { lackOf } from "#sdk/workflows/tree-model.ts";
 import { ask, pathTo } from "../browser/api.ts";
-import { jobsOf, placeJobs } from "../model/job-graph.ts";
+import { jobsOf, layOutJobs } from "../model/job-graph.ts";
 import { listPath, objectPath, runPath, withQuery } from "../model/paths.ts";
 import { chosenStep, type ShownStep, shownSteps } from "../model/steps.ts";
 import { Actions } from "../parts/actions.tsx";
 import type { ChartProps } from "../parts/chart.tsx";
-import { Behind } from "../parts/detail-tabs.tsx";
+import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { Gate } from "../parts/gate.tsx";
 import { JobGraph, valuesOf } from "../parts/job-graph.tsx";
 import { LogView } from "../parts/log-view.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase, PhaseSign } from "../parts/phase.tsx";
-import { Ago, Lasted } from "../parts/time.tsx";
+import { Ago, Duration } from "../parts/time.tsx";
 import { Artifacts, Outputs } from "../parts/values.tsx";
 import { Why } from "../parts/why.tsx";
 
@@ -29,11 +29,11 @@ interface WorkflowRunPageProps {
 }
 
 /** One WorkflowRun, live: its jobs as a graph, the steps of one of them, and their logs. */
-export function WorkflowRunPage(place: WorkflowRunPageProps) {
-  const { namespace, name } = place;
+export function WorkflowRunPage(props: WorkflowRunPageProps) {
+  const { namespace, name } = props;
   return (
     <ObjectPage<WorkflowRun> resource="workflowruns" namespace={namespace} name={name}>
-      {(run) => <Whole key={run.metadata.uid} run={run} {...place} />}
+      {(run) => <Whole key={run.metadata.uid} run={run} {...props} />}
     </ObjectPage>
   );
 }
@@ -46,7 +46,7 @@ function Whole({ run, namespace, name, job, step }: WorkflowRunPageProps & { rea
   const planned = plan ?? [];
   const statuses = status?.jobs ?? noJobs;
   const jobs = useMemo(() => jobsOf(planned, statuses), [plan, statuses]);
-  const graph = useMemo(() => placeJobs(jobs, planned), [jobs, plan]);
+  const graph = useMemo(() => layOutJobs(jobs, planned), [jobs, plan]);
   const selected = job ?? mostInteresting(statuses) ?? jobs[0]?.id;
   const current = selected === undefined ? undefined : statuses[selected];
   const planOf = planned.find(({ id }) => id === selected || selected?.startsWith(`${id}.`));
@@ -82,7 +82,7 @@ function Whole({ run, namespace, name, job, step }: WorkflowRunPageProps & { rea
           Object.entries(artifacts).map(([artifact, ref]) => [`${id}/${artifact}`, ref] as const),
         )}
       />
-      <Behind
+      <DetailTabs
         resource="workflowruns"
         namespace={namespace}
         name={name}
@@ -111,7 +111,7 @@ function Head({ run }: { readonly run: WorkflowRun }) {
         <h1>{metadata.name}</h1>
         <p class="facts">
           <Phase phase={status?.phase ?? "Pending"} />
-          <Lasted of={status} />
+          <Duration of={status} />
           {status?.progress !== undefined && <span>{status.progress} jobs</span>}
           {(status?.attempt ?? 1) > 1 && <span>attempt {status?.attempt}</span>}
           {spec.workflowRef !== undefined && (
@@ -170,7 +170,7 @@ function JobPanel({ namespace, name, id, job, steps, chosen }: JobProps) {
               >
                 <PhaseSign phase={one.phase} />
                 <span class="name">{one.name}</span>
-                <Lasted of={one} />
+                <Duration of={one} />
               </a>
               {one.phase !== "Succeeded" && one.message !== undefined && <p class="why">{one.message}</p>}
             </li>

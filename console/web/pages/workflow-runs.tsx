@@ -5,7 +5,7 @@ import { listPath, objectPath, runPath } from "../model/paths.ts";
 import { ObjectList } from "../parts/object-list.tsx";
 import { Phase } from "../parts/phase.tsx";
 import type { Column } from "../parts/table.tsx";
-import { Ago, Lasted } from "../parts/time.tsx";
+import { Ago, Duration } from "../parts/time.tsx";
 
 const columns: readonly Column<WorkflowRun>[] = [
   { title: "Phase", cell: ({ status }) => <Phase phase={status?.phase ?? "Pending"} /> },
@@ -26,7 +26,7 @@ const columns: readonly Column<WorkflowRun>[] = [
       ),
   },
   { title: "Jobs", wide: true, cell: ({ status }) => status?.progress },
-  { title: "Duration", cell: ({ status }) => <Lasted of={status} /> },
+  { title: "Duration", cell: ({ status }) => <Duration of={status} /> },
   { title: "Started", cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
 

@@ -5,9 +5,9 @@ import type { Workflow } from "#api/kinds/workflow.ts";
 import type { StartRequest } from "#console/protocol.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { ask, pathTo } from "../browser/api.ts";
-import { useRights } from "../live/rights.ts";
+import { usePermissions } from "../live/rights.ts";
 import { listPath, runPath, withQuery } from "../model/paths.ts";
-import { Behind } from "../parts/detail-tabs.tsx";
+import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { Field } from "../parts/field.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 
@@ -28,7 +28,7 @@ export function WorkflowPage({ namespace, name }: WorkflowPageProps) {
             <a href={withQuery(listPath(namespace, "workflowruns"), { q: name })}>View runs</a>
           </p>
           <Start key={metadata.uid} namespace={namespace} name={name} inputs={plainTriggers(spec).inputs} />
-          <Behind
+          <DetailTabs
             resource="workflows"
             namespace={namespace}
             name={name}
@@ -49,7 +49,7 @@ type Inputs = NonNullable<Workflow["spec"]["inputs"]>;
 
 function Start({ namespace, name, inputs = {} }: WorkflowPageProps & { readonly inputs: Inputs | undefined }) {
   const { route } = useLocation();
-  const { start } = useRights(namespace);
+  const { start } = usePermissions(namespace);
   const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();

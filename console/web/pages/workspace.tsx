@@ -2,8 +2,8 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { useObjects } from "../live/objects.ts";
 import { objectPath } from "../model/paths.ts";
-import { Behind } from "../parts/detail-tabs.tsx";
-import { Trouble } from "../parts/error-message.tsx";
+import { DetailTabs } from "../parts/detail-tabs.tsx";
+import { ErrorMessage } from "../parts/error-message.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
 import { Table } from "../parts/table.tsx";
@@ -40,7 +40,7 @@ export function WorkspacePage({ namespace, name }: WorkspacePageProps) {
             <Why of={status} />
             <h2>Runs that use this workspace</h2>
             <Holders namespace={namespace} name={name} runtime={spec.runtime} />
-            <Behind
+            <DetailTabs
               resource="persistentworkspaces"
               namespace={namespace}
               name={name}
@@ -66,7 +66,7 @@ function Holders({ namespace, name, runtime }: WorkspacePageProps & { readonly r
     namespace,
     fieldSelector: `spec.runtime=${runtime}`,
   });
-  if (error !== undefined) return <Trouble error={error} />;
+  if (error !== undefined) return <ErrorMessage error={error} />;
   const rows = [...objects.values()].filter(({ spec }) => spec.workspace?.name === name);
   return <Table columns={runColumns} rows={rows} empty={synced ? "No Runs use this workspace." : "Loading…"} />;
 }

@@ -2,15 +2,15 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { errorMessage } from "#api/error-message.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { ask, pathTo } from "../browser/api.ts";
-import { useRights } from "../live/rights.ts";
+import { usePermissions } from "../live/rights.ts";
 import { type Verb, verbsFor } from "../model/verbs.ts";
 
 /** What can be done with a run, for those who may. */
 export function Actions({ run }: { readonly run: WorkflowRun }) {
   const { namespace = "", name } = run.metadata;
-  const { act } = useRights(namespace);
+  const { act } = usePermissions(namespace);
   const [chosen, setChosen] = useState<Verb>();
-  const [told, setTold] = useState<string>();
+  const [notice, setNotice] = useState<string>();
   const verbs = verbsFor(run);
   if (!act) return null;
   return (
@@ -21,7 +21,7 @@ export function Actions({ run }: { readonly run: WorkflowRun }) {
         </button>
       ))}
       <span role="status" class="dim">
-        {told}
+        {notice}
       </span>
       {chosen !== undefined && (
         <Confirm
@@ -30,7 +30,7 @@ export function Actions({ run }: { readonly run: WorkflowRun }) {
           name={name}
           onClose={(message) => {
             setChosen(undefined);
-            setTold(message);
+            setNotice(message);
           }}
         />
       )}

@@ -3,7 +3,7 @@ import type { ChartModel } from "#machines/lib/describe.ts";
 import type { Writer } from "#machines/lib/meta.ts";
 import { nextMoves } from "#machines/lib/reach.ts";
 import { ask } from "../browser/api.ts";
-import { placeChart, stateHeight } from "../model/chart.ts";
+import { layOutChart, stateHeight } from "../model/chart.ts";
 
 export interface ChartProps {
   /** Name of the statechart, e.g. `workflow-run`. */
@@ -26,7 +26,7 @@ export function Chart({ chart, of, state, reason }: ChartProps) {
   const model = useCharts()?.[chart];
   const seen = useSeen(of, state);
   const placed = useMemo(
-    () => model && placeChart(model, state, reason, seen.split(" ")),
+    () => model && layOutChart(model, state, reason, seen.split(" ")),
     [model, state, reason, seen],
   );
   if (model === undefined || placed === undefined) return <p class="dim empty">Loading…</p>;

@@ -18,8 +18,8 @@ interface Props {
   readonly commands: readonly string[];
 }
 
-/** What is behind a page: statecharts, the object as YAML, and commands. Which of them is open stands in the address. */
-export function Behind({ resource, namespace, name, version, charts, commands }: Props) {
+/** The tabs below a page: statecharts, the object as YAML, and commands. The URL records which tab is open. */
+export function DetailTabs({ resource, namespace, name, version, charts, commands }: Props) {
   const { url, query } = useLocation();
   const { show } = query;
   const chart = charts.find(([of]) => show === of);
@@ -42,7 +42,7 @@ export function Behind({ resource, namespace, name, version, charts, commands }:
       </nav>
       {chart !== undefined && <Chart {...chart[1]} />}
       {show === "yaml" && <Yaml path={pathTo("yaml", resource, namespace, name)} version={version} />}
-      {show === "commands" && commands.map((command) => <Copied key={command} text={command} />)}
+      {show === "commands" && commands.map((command) => <CopyableText key={command} text={command} />)}
     </section>
   );
 }
@@ -59,11 +59,11 @@ function Yaml({ path, version }: { readonly path: string; readonly version: stri
       isOver = true;
     };
   }, [path, version]);
-  return <Copied text={text} />;
+  return <CopyableText text={text} />;
 }
 
 /** A text with a button that copies it. */
-export function Copied({ text }: { readonly text: string }) {
+export function CopyableText({ text }: { readonly text: string }) {
   const [done, setDone] = useState(false);
   return (
     <div class="copied">

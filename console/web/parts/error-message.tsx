@@ -1,7 +1,7 @@
 import type { ApiStatus } from "#api/meta.ts";
 
 /** Why something cannot be shown, and what to do. */
-export function Trouble({ error }: { readonly error: Pick<ApiStatus, "code" | "message"> }) {
+export function ErrorMessage({ error }: { readonly error: Pick<ApiStatus, "code" | "message"> }) {
   const advice =
     error.code === 403
       ? "Choose another namespace, or ask your cluster administrator for the permission."

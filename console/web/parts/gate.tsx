@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { errorMessage } from "#api/error-message.ts";
 import type { PlannedStep } from "#console/protocol.ts";
 import { ask, pathTo } from "../browser/api.ts";
-import { useRights } from "../live/rights.ts";
+import { usePermissions } from "../live/rights.ts";
 import type { ShownStep } from "../model/steps.ts";
 import { Field } from "./field.tsx";
 import { At } from "./time.tsx";
@@ -17,7 +17,7 @@ interface Props {
 
 /** A gate that waits: what it asks, and the answer of those who may give one. */
 export function Gate({ namespace, name, job, step, answers = {} }: Props) {
-  const { act } = useRights(namespace);
+  const { act } = usePermissions(namespace);
   const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
   const open = async (event: SubmitEvent) => {
     event.preventDefault();

@@ -3,7 +3,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import type { GraphJob, PlacedGraph, PlacedJob } from "../model/job-graph.ts";
 import { lookOf } from "../model/phases.ts";
 import { PhaseSign } from "./phase.tsx";
-import { Lasted } from "./time.tsx";
+import { Duration } from "./time.tsx";
 
 interface Props {
   readonly graph: PlacedGraph;
@@ -47,7 +47,7 @@ function JobBox({ job, selected, href }: { readonly job: PlacedJob } & Omit<Prop
       <a href={href(id)} {...(isSelected && { "aria-current": "true" as const })}>
         <PhaseSign phase={phase} />
         <span class="name">{id}</span>
-        <Lasted of={status} />
+        <Duration of={status} />
         <small>{detailOf(job)}</small>
       </a>
       {instances.length > 0 && (

@@ -2,7 +2,7 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/ho
 import type { LogTopic } from "#console/protocol.ts";
 import { type LogLine, useLog } from "../live/log.ts";
 import { piecesOf, plainText } from "../model/ansi.ts";
-import { Trouble } from "./error-message.tsx";
+import { ErrorMessage } from "./error-message.tsx";
 
 /** Height of a line in pixels; the style sheet has the same. Targets have at least 24 (WCAG 2.2, 2.5.8). */
 const lineHeight = 24;
@@ -88,7 +88,7 @@ export function LogView({ topic, line, onLine }: Props) {
           {!log.ended && log.error === undefined && " · live"}
         </span>
       </div>
-      {log.error !== undefined && <Trouble error={log.error} />}
+      {log.error !== undefined && <ErrorMessage error={log.error} />}
       <div class="lines" ref={box} onScroll={onScroll} role="log" aria-live="off">
         <div style={{ height: `${log.lines.length * lineHeight}px` }}>
           <div style={{ transform: `translateY(${first * lineHeight}px)` }}>

@@ -5,7 +5,7 @@ import { useTitle } from "../browser/page.ts";
 import { useObjects } from "../live/objects.ts";
 import { withQuery } from "../model/paths.ts";
 import { type View, views } from "../model/views.ts";
-import { Trouble } from "./error-message.tsx";
+import { ErrorMessage } from "./error-message.tsx";
 import { type Column, Table } from "./table.tsx";
 
 interface Props<T extends KubeObject> {
@@ -21,7 +21,7 @@ interface Props<T extends KubeObject> {
   readonly empty: ComponentChildren;
 }
 
-/** All objects of a kind, the newest first, as they change. Filters stand in the address. */
+/** A live list of all objects of a kind, newest first. The URL records the filters. */
 export function ObjectList<T extends KubeObject>(props: Props<T>) {
   const { resource, namespace, columns, phases = [], phaseOf, wordsOf, empty } = props;
   const { query, url, route } = useLocation();
@@ -70,7 +70,7 @@ export function ObjectList<T extends KubeObject>(props: Props<T>) {
           empty={!synced ? "Loading…" : objects.size === 0 ? empty : "No results match the filters."}
         />
       ) : (
-        <Trouble error={error} />
+        <ErrorMessage error={error} />
       )}
     </main>
   );

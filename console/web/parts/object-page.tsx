@@ -5,7 +5,7 @@ import { useTitle } from "../browser/page.ts";
 import { useObject } from "../live/objects.ts";
 import { listPath } from "../model/paths.ts";
 import { views } from "../model/views.ts";
-import { Trouble } from "./error-message.tsx";
+import { ErrorMessage } from "./error-message.tsx";
 
 interface Props<T extends KubeObject> {
   readonly resource: Watchable & keyof typeof views;
@@ -25,7 +25,7 @@ export function ObjectPage<T extends KubeObject>({ resource, namespace, name, ch
           {views[resource]} of {namespace}
         </a>
       </p>
-      {error !== undefined && <Trouble error={error} />}
+      {error !== undefined && <ErrorMessage error={error} />}
       {object !== undefined
         ? children(object)
         : error === undefined && (

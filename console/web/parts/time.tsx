@@ -34,7 +34,7 @@ interface Times {
 }
 
 /** How long something took, or has been going on. */
-export function Lasted({ of }: { readonly of: Times | undefined }) {
+export function Duration({ of }: { readonly of: Times | undefined }) {
   if (of?.startTime === undefined) return null;
   // What has ended does not change any more, and is not drawn again each second.
   return <span class="time">{lasted(of, of.completionTime === undefined ? ticking.value : 0)}</span>;

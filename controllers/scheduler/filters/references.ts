@@ -1,9 +1,9 @@
 import type { Filter } from "../framework.ts";
 
 /**
- * A Secret or ConfigMap that the Runtime lists is mounted into Pods that were made since. A Run that refers to it waits for one
- * of these. What the Runtime does not list no Pod will ever have, and the agent of any says so; so does that of the one Pod
- * that holds the workspace of a Run.
+ * A Secret or ConfigMap is only mounted into Pods that were created after the Runtime listed it, so a Run that
+ * references it waits for such a Pod. There are two exceptions, in which the Run is scheduled and the agent reports the
+ * error: the Runtime does not list the object at all, or the Run is tied to the Pod of its workspace.
  */
 export const references: Filter = {
   name: "references",

@@ -1,7 +1,7 @@
 import type { Filter, Refusal, Verdict } from "../framework.ts";
 
 const reason = "AffinityNotSatisfied";
-/** What every Pod says on which nobody is that the Run has to be with. */
+/** The rejection for a Pod that has no Run matching the required affinity. */
 export const withoutCohort: Refusal = { reason, message: "without a Run that matches the required affinity" };
 const avoided: Verdict = { reason, message: "with a Run that matches the required anti-affinity" };
 const repelled: Verdict = { reason, message: "with a Run whose anti-affinity matches this Run", byLabels: true };

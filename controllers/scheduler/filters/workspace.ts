@@ -1,6 +1,6 @@
 import type { Filter, Refusal } from "../framework.ts";
 
-/** What every other Pod says of a Run whose workspace is bound. */
+/** The rejection for every Pod other than the one that the Run's workspace is bound to. */
 export const withoutWorkspace: Refusal = { reason: "WorkspacePodMismatch", message: "without the workspace" };
 
 /** A Run with a workspace runs on the very Pod (by UID) that the workspace is bound to, or waits. */

@@ -14,7 +14,7 @@ export interface WaitState {
   readonly reasonSince: number;
 }
 
-/** What the status of the Run says, and when that was written or first seen (monotonic). */
+/** The contents of the Run's status, and the monotonic time at which it was written or first observed. */
 export interface Written {
   readonly reason: string | undefined;
   readonly message: string | undefined;

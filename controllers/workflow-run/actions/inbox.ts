@@ -7,7 +7,7 @@ import { answersWithoutTarget, createAnswering, stamp, whyNotFound } from "#cont
 import { orNothing } from "#kube/or-nothing.ts";
 import { inOrder } from "./drain.ts";
 
-/** What is on the desk for one run. */
+/** The WorkflowActions that one run has to process. */
 export interface Inbox {
   /** Actions to apply, in order: pending when they were read live, and not recorded. */
   readonly pending: readonly WorkflowAction[];
@@ -23,24 +23,24 @@ export interface ActionInbox {
   waiting(run: WorkflowRun): readonly string[];
   read(run: WorkflowRun): Promise<Inbox>;
   /**
-   * Answers actions whose effects, if they have any, are stored; the run first says who acted.
+   * Writes the results of actions whose effects, if any, are already stored. The actor is recorded on the run first.
    *
-   * @param inbox what this pass has read live: an answer carries the version that was seen then
+   * @param inbox the actions that this pass read from the API server; each result is written with the version that was read
    */
-  tell(run: WorkflowRun, answers: readonly AppliedAction[], inbox: Inbox): Promise<void>;
+  reportResults(run: WorkflowRun, answers: readonly AppliedAction[], inbox: Inbox): Promise<void>;
   /** Whether the status still has records of actions that are answered. */
-  hasTold(run: WorkflowRun): boolean;
+  hasReportedResults(run: WorkflowRun): boolean;
   /** Forgets what this process knows about a run. */
   forget(runUid: string): void;
 }
 
-export function createActionDesk(deps: ControllerDeps, informers: Informers): ActionInbox {
+export function createActionInbox(deps: ControllerDeps, informers: Informers): ActionInbox {
   const runs = deps.client.of(workflowRuns);
   const answering = createAnswering(deps, informers);
   const decided = answersWithoutTarget(informers);
   /** By UID of the run: UIDs of actions that were answered, or are gone, as a live read has shown. */
-  const told = new Map<string, Set<string>>();
-  const toldOf = (run: WorkflowRun) => told.get(run.metadata.uid) ?? new Set<string>();
+  const reported = new Map<string, Set<string>>();
+  const reportedFor = (run: WorkflowRun) => reported.get(run.metadata.uid) ?? new Set<string>();
 
   /** Actions that the cache holds for pending and the status does not record. */
   function cached(run: WorkflowRun): WorkflowAction[] {
@@ -66,20 +66,20 @@ export function createActionDesk(deps: ControllerDeps, informers: Informers): Ac
     waiting: (run) => cached(run).map(({ metadata }) => metadata.uid),
     async read(run) {
       const recorded = run.status?.appliedActions ?? [];
-      const done = toldOf(run);
+      const done = reportedFor(run);
       for (const uid of done) if (!recorded.some((each) => each.uid === uid)) done.delete(uid);
-      const room = maxAppliedActions - recorded.filter(({ uid }) => !done.has(uid)).length;
+      const freeSlots = maxAppliedActions - recorded.filter(({ uid }) => !done.has(uid)).length;
       const { namespace } = run.metadata;
       const pending: WorkflowAction[] = [];
-      for (const { metadata } of inOrder(cached(run)).slice(0, room)) {
+      for (const { metadata } of inOrder(cached(run)).slice(0, freeSlots)) {
         // An action is applied once, for ever: that it is pending is not left to a cache.
         const live = await answering.find({ uid: metadata.uid, name: metadata.name }, namespace);
         if (live !== undefined && (live.status?.phase ?? "Pending") === "Pending") pending.push(live);
       }
       return { pending, told: recorded.map(({ uid }) => uid).filter((uid) => done.has(uid)) };
     },
-    async tell(run, answers, { pending }) {
-      const done = toldOf(run);
+    async reportResults(run, answers, { pending }) {
+      const done = reportedFor(run);
       const fresh = new Map(pending.map((action) => [action.metadata.uid, action]));
       const open: { readonly answer: AppliedAction; readonly live: WorkflowAction }[] = [];
       for (const answer of answers) {
@@ -88,7 +88,7 @@ export function createActionDesk(deps: ControllerDeps, informers: Informers): Ac
         if (live !== undefined && (live.status?.phase ?? "Pending") === "Pending") open.push({ answer, live });
         else done.add(answer.uid);
       }
-      told.set(run.metadata.uid, done);
+      reported.set(run.metadata.uid, done);
       const acted = open.findLast(({ answer }) => answer.outcome === "Succeeded");
       if (acted !== undefined) await actor(run, acted.live);
       for (const { answer, live } of open) {
@@ -96,9 +96,9 @@ export function createActionDesk(deps: ControllerDeps, informers: Informers): Ac
         done.add(answer.uid);
       }
     },
-    hasTold: (run) => run.status?.appliedActions?.some(({ uid }) => toldOf(run).has(uid)) ?? false,
+    hasReportedResults: (run) => run.status?.appliedActions?.some(({ uid }) => reportedFor(run).has(uid)) ?? false,
     forget: (runUid) => {
-      told.delete(runUid);
+      reported.delete(runUid);
     },
   };
 }

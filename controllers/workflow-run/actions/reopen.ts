@@ -9,9 +9,9 @@ import { newInstance, stillFormer } from "../instances.ts";
 type Jobs = Readonly<Record<string, JobStatus>>;
 
 /**
- * The jobs of a run that goes on: those of the set with another attempt, the others as they were.
+ * Returns the jobs of a retried run. The jobs in the retry set get another attempt, and the other jobs are unchanged.
  *
- * @param runAttempt the attempt of the run that begins
+ * @param runAttempt the run's new attempt number
  * @param now milliseconds since the epoch
  */
 export function reopenJobs(

@@ -7,7 +7,10 @@ import { bytesOf } from "../budget.ts";
 import { type ActiveGate, activeGates, choose, sendToGates } from "./gates.ts";
 import { type ApplyContext, refuse, type Verdict } from "./verdict.ts";
 
-/** Resume: the run goes on and its gates open. With a selector only the gates that it matches do, and a suspension stays. */
+/**
+ * Resume: continues the run and opens its gates. With a selector, only the matching gates open, and a suspended run
+ * stays suspended.
+ */
 export function resume(action: WorkflowAction, context: ApplyContext): Verdict {
   const { run, plan, snapshot: before, heldBy, now } = context;
   const { nodeFieldSelector = "", outputParameters } = action.spec.resume ?? {};
@@ -22,14 +25,14 @@ export function resume(action: WorkflowAction, context: ApplyContext): Verdict {
   if (opened?.outcome === "Failed") return opened;
   const { snapshot, changed } = step(workflowRunMachine, opened?.snapshot ?? before, { type: "RESUME", now });
   if (changed)
-    return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} ${howItGoesOn(snapshot, heldBy)}` };
+    return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} ${describeResume(snapshot, heldBy)}` };
   if (opened !== undefined) return opened;
   const where = before.value === "Pending" || before.value === "Stopping" ? before.value : "running";
   const why = `WorkflowRun ${name} is not suspended and has no waiting gate; it is ${where}`;
   return withHint(refuse("NothingToResume", why), context);
 }
 
-function howItGoesOn({ value }: WorkflowRunSnapshot, heldBy: string | undefined): string {
+function describeResume({ value }: WorkflowRunSnapshot, heldBy: string | undefined): string {
   if (value === "Stopping") return "is no longer suspended, but is still stopping";
   return heldBy === undefined ? "was resumed" : `will continue when WorkflowRun ${heldBy} is also resumed`;
 }
@@ -40,16 +43,16 @@ const namesAtMost = 5;
 /** Where there is something to resume, if not here. A Resume is for one run: what somebody suspended below is not its business. */
 function withHint(verdict: Verdict, { heldBy, waitingBelow, snapshot }: ApplyContext): Verdict {
   if (verdict.outcome !== "Failed" || verdict.reason !== "NothingToResume") return verdict;
-  const say = (hint: string): Verdict => ({ ...verdict, message: `${verdict.message}; ${hint}` });
+  const withAdvice = (hint: string): Verdict => ({ ...verdict, message: `${verdict.message}; ${hint}` });
   if (heldBy !== undefined && snapshot.value !== "Stopping") {
-    return say(`it is waiting because WorkflowRun ${heldBy} is suspended, so resume that WorkflowRun instead`);
+    return withAdvice(`it is waiting because WorkflowRun ${heldBy} is suspended, so resume that WorkflowRun instead`);
   }
   const below = waitingBelow();
   if (below.length === 0) return verdict;
   if (below.length === 1)
-    return say(`its nested WorkflowRun ${below[0]} is waiting, so resume that WorkflowRun instead`);
+    return withAdvice(`its nested WorkflowRun ${below[0]} is waiting, so resume that WorkflowRun instead`);
   const more = below.length > namesAtMost ? ` and ${below.length - namesAtMost} more` : "";
-  return say(
+  return withAdvice(
     `its nested WorkflowRuns ${below.slice(0, namesAtMost).join(", ")}${more} are waiting, so resume those instead`,
   );
 }
@@ -58,14 +61,14 @@ function withHint(verdict: Verdict, { heldBy, waitingBelow, snapshot }: ApplyCon
 function open(
   gates: readonly ActiveGate[],
   supplied: Readonly<Record<string, string>> | undefined,
-  { snapshot, room, now }: ApplyContext,
+  { snapshot, reserveBytes, now }: ApplyContext,
 ): Verdict | undefined {
   if (gates.length === 0) return undefined;
   const events: { gate: ActiveGate; event: StepGateEvent }[] = [];
   for (const gate of gates) {
     const result = gateOutputs(gate.node.name, gate.work.outputs, supplied);
     if (!result.ok) return refuse("InvalidOutputParameters", result.message, result.causes);
-    if (!room(bytesOf(result.outputs))) {
+    if (!reserveBytes(bytesOf(result.outputs))) {
       const message = `the outputs of gate ${gate.node.name} do not fit into the status of the WorkflowRun`;
       return refuse("InvalidOutputParameters", message);
     }

@@ -13,7 +13,7 @@ import { ownerOf } from "../family.ts";
 import { reopenJobs } from "./reopen.ts";
 import { type ApplyContext, refuse, type Verdict } from "./verdict.ts";
 
-/** Retry: a run that has ended goes on with a new attempt of every job that has something left to do. */
+/** Retry: restarts a run that has ended, with a new attempt for every job that still has work to do. */
 export function retry(action: WorkflowAction, context: ApplyContext): Verdict {
   const { plan, snapshot: before, runUids, now } = context;
   const { name } = context.run.metadata;
@@ -60,7 +60,7 @@ export function retry(action: WorkflowAction, context: ApplyContext): Verdict {
   const next = reopenJobs(jobs, set, runAttempt, now);
   const given = isOther ? { inputs: { ...override.given } } : {};
   const grows = bytesOf({ ...given, next }) - bytesOf(jobs);
-  if (isOther && grows > 0 && !context.room(grows)) {
+  if (isOther && grows > 0 && !context.reserveBytes(grows)) {
     const message = `these inputs do not fit into the status of WorkflowRun ${name}; pass long values as artifacts, or use fewer matrix instances`;
     return refuse("InvalidInputs", message);
   }
@@ -76,8 +76,8 @@ function whyNothing(name: string, selector: string, restartSuccessful: boolean):
     return `every job of WorkflowRun ${name} succeeded or does not need to run; ${advice}`;
   }
   if (restartSuccessful) return `the selector ${selector} matches no job of WorkflowRun ${name}`;
-  const means = "set restartSuccessful to include jobs that succeeded";
-  return `the selector ${selector} matches no job of WorkflowRun ${name} that failed, was cancelled or never ran; ${means}`;
+  const hint = "set restartSuccessful to include jobs that succeeded";
+  return `the selector ${selector} matches no job of WorkflowRun ${name} that failed, was cancelled or never ran; ${hint}`;
 }
 
 /** What expressions of the new attempt see. */

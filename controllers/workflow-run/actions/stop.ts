@@ -6,7 +6,7 @@ import type { ApplyContext, Verdict } from "./verdict.ts";
 
 const words = { Stop: "stopped", Terminate: "terminated" } as const;
 
-/** Stop and Terminate: the run is to end. With a selector, Stop refuses gates instead. */
+/** Stop and Terminate: end the run. With a selector, Stop fails the matching gates instead. */
 export function stop(action: WorkflowAction, context: ApplyContext): Verdict {
   const { nodeFieldSelector, message } = action.spec.stop ?? {};
   if (nodeFieldSelector !== undefined && nodeFieldSelector !== "") {

@@ -3,7 +3,7 @@ import { step } from "#machines/lib/settle.ts";
 import { workflowRunMachine } from "#machines/workflow-run.ts";
 import type { ApplyContext, Verdict } from "./verdict.ts";
 
-/** Suspend: what runs goes on, nothing new is started. */
+/** Suspend: running steps continue, but nothing new starts. */
 export function suspend(_: WorkflowAction, { run, snapshot: before, now }: ApplyContext): Verdict {
   const { snapshot, changed } = step(workflowRunMachine, before, { type: "SUSPEND", now });
   const { name } = run.metadata;

@@ -22,7 +22,7 @@ export interface ApplyContext {
   /** Gives an event by which the run may end the outputs that it has by now. */
   withOutputs?(event: WorkflowRunEvent, status: Pick<WorkflowRunStatus, "jobs">): WorkflowRunEvent;
   /** Takes so many bytes of the status, if they are there. */
-  room(bytes: number): boolean;
+  reserveBytes(bytes: number): boolean;
   /** Milliseconds since the epoch. */
   readonly now: number;
 }

@@ -12,7 +12,7 @@ interface Member extends ConcurrencyStatus {
   readonly run: WorkflowRun;
 }
 
-/** What is due for the stored places of a run, by job; `undefined` is the run itself. */
+/** The events that are due for a run's stored group memberships, by job. The key `undefined` is the run itself. */
 export type Turns = ReadonlyMap<string | undefined, ConcurrencyEvent | undefined>;
 
 const idOf = ({ run, job, joinTime }: Member) => `${run.metadata.uid}/${job}/${joinTime}`;
@@ -26,7 +26,7 @@ const secondOf = ({ run, job, joinTime }: Member) =>
 const byAge = (a: Member, b: Member) =>
   secondOf(a) - secondOf(b) || (a.joinTime + idOf(a) < b.joinTime + idOf(b) ? -1 : 1);
 
-/** @param wake is told the runs for which something may have become due */
+/** @param wake called with each run for which an event may have become due */
 export function createGroups(
   informers: Pick<Informers, "workflowRuns">,
   wake: (run: WorkflowRun) => void,
@@ -68,7 +68,7 @@ export function createGroups(
     const key = `${own.run.metadata.namespace}/${own.group}`;
     const members = cache
       .byIndex("group", key)
-      .flatMap((run) => (run.status?.concurrency ?? []).map((place) => ({ ...place, run })))
+      .flatMap((run) => (run.status?.concurrency ?? []).map((membership) => ({ ...membership, run })))
       .filter((one) => one.group === own.group && one.phase !== "Cancelled" && !isDeadlocked(one))
       .sort(byAge);
     const first =
@@ -85,5 +85,6 @@ export function createGroups(
     return isFirst ? { type: "PROCEED" } : { type: "WAIT", message: `${nameOf(first)} is in progress in ${where}` };
   }
 
-  return (run) => new Map(run.status?.concurrency?.map((place) => [place.job, turnOf({ ...place, run })]));
+  return (run) =>
+    new Map(run.status?.concurrency?.map((membership) => [membership.job, turnOf({ ...membership, run })]));
 }

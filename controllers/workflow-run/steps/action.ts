@@ -15,7 +15,7 @@ import {
   type StepMover,
   stepCourse,
 } from "./chain.ts";
-import { actionPlace, type StepListContext } from "./context.ts";
+import { actionStepList, type StepListContext } from "./context.ts";
 import { actionDeadline, observeAction } from "./observe-action.ts";
 
 /** The steps of an Action: a chain in a chain. */
@@ -23,7 +23,7 @@ export const actionMover: StepMover<ActionWork> = { advance: advanceAction, dead
 
 function advanceAction(
   chain: Chain,
-  place: StepListContext,
+  stepList: StepListContext,
   plan: StepPlan & { readonly work: ActionWork },
   old: StepStatus,
 ): AdvancedStep {
@@ -37,14 +37,14 @@ function advanceAction(
     observe: (snapshot): StepActionEvent | undefined => {
       const step = stepActionStatus(snapshot);
       if (step.phase === "Waiting") {
-        if (!hasTurn(chain, place, plan)) return undefined;
+        if (!hasTurn(chain, stepList, plan)) return undefined;
         const { now } = chain.context;
-        return refusal(chain, place, plan) ?? { type: "START", steps: work.plan.steps.map(({ name }) => name), now };
+        return refusal(chain, stepList, plan) ?? { type: "START", steps: work.plan.steps.map(({ name }) => name), now };
       }
       if (hasEnded(step.phase)) return undefined;
-      const inner = actionPlace(place, plan, work, step);
-      const own = stepCourse(chain, place, plan);
-      const job = jobWith(chain, place, step);
+      const inner = actionStepList(stepList, plan, work, step);
+      const own = stepCourse(chain, stepList, plan);
+      const job = jobWith(chain, stepList, step);
       const isAboutToEnd =
         chain.isAboutToEnd || chain.context.now >= (actionDeadline(plan, step) ?? Number.POSITIVE_INFINITY);
       const next = chain.advance({ ...chain, job, stored, isAboutToEnd, course: innerCourse(own, step) }, inner);
@@ -54,7 +54,7 @@ function advanceAction(
       const isEnding = own !== "goes on";
       return observeAction(
         {
-          ...{ context: chain.context, budget: chain.budget, job, place, inner, plan, work, isEnding },
+          ...{ context: chain.context, budget: chain.budget, job, stepList, inner, plan, work, isEnding },
           course: innerCourse(own, step),
         },
         step,

@@ -48,7 +48,7 @@ export interface StepMover<Work> {
   /** One pass over a step that has not ended, by its own machine. */
   advance(
     chain: Chain,
-    place: StepListContext,
+    stepList: StepListContext,
     plan: StepPlan & { readonly work: Work },
     old: StepStatus,
   ): AdvancedStep;
@@ -57,24 +57,24 @@ export interface StepMover<Work> {
 }
 
 /** The job, with a step of it as this pass has left it. */
-export function jobWith({ job }: Chain, place: StepListContext, step?: StepStatus): JobStatus {
-  if (place.parent !== undefined) return job;
-  const steps = place.steps.map((each) => (each.name === step?.name ? step : each));
+export function jobWith({ job }: Chain, stepList: StepListContext, step?: StepStatus): JobStatus {
+  if (stepList.parent !== undefined) return job;
+  const steps = stepList.steps.map((each) => (each.name === step?.name ? step : each));
   return { ...job, steps };
 }
 
-/** Nothing begins in a job that waits for a place or a gate, or is about to end, and in a run that is suspended. */
-export function hasTurn(chain: Chain, place: StepListContext, plan: StepPlan): boolean {
+/** No step starts while the job is queued, waiting at a gate or about to end, or while the run is suspended. */
+export function hasTurn(chain: Chain, stepList: StepListContext, plan: StepPlan): boolean {
   const { context, job, course, isAboutToEnd } = chain;
   if ((job.phase !== "Running" && job.phase !== "Stopping") || course === "ends" || context.isSuspended) return false;
   // What would not run anyway is skipped, so that a job which is through keeps its own result.
-  return !isAboutToEnd || refusal(chain, place, plan) !== undefined;
+  return !isAboutToEnd || refusal(chain, stepList, plan) !== undefined;
 }
 
-/** What becomes of one step of a chain: of a job that must end, those go on that clean up. */
-export function stepCourse({ job, course }: Chain, place: StepListContext, plan: StepPlan): Course {
+/** Determines whether one step of a chain may run. If the job must end, only cleanup steps continue. */
+export function stepCourse({ job, course }: Chain, stepList: StepListContext, plan: StepPlan): Course {
   if (course !== "cleans up" || plan.if?.asksStatus !== true) return course;
-  const asked = asks(plan.if, () => outerValues(place), progressOfEnding(job));
+  const asked = asks(plan.if, () => outerValues(stepList), progressOfEnding(job));
   return asked.ok && asked.holds ? "goes on" : course;
 }
 
@@ -84,20 +84,27 @@ export type Refusal =
 
 /** That a step cannot start now, by its `continue-on-error` without harm for the job. */
 export function cannotStart(
-  place: StepListContext,
+  stepList: StepListContext,
   plan: StepPlan,
   why: { readonly reason: CannotStartReason; readonly message: string; readonly now: number },
 ): Refusal & { readonly type: "CANNOT_START" } {
   // Its own variables may be what has no value.
   const values = () => {
-    const own = ownValues(place, plan);
-    return own.ok ? own : outerValues(place);
+    const own = ownValues(stepList, plan);
+    return own.ok ? own : outerValues(stepList);
   };
   return { type: "CANNOT_START", ...why, ...(holds(plan.continueOnError, values) && { continued: true }) };
 }
 
-/** Why a step does not run although it is its turn: its `if`, or that of the missing one, a bad step before it. */
-export function refusal({ context, job, course }: Chain, place: StepListContext, plan: StepPlan): Refusal | undefined {
+/**
+ * Returns why a step does not run when its turn comes: its `if` is false, or it has no `if` and an earlier step did not
+ * succeed.
+ */
+export function refusal(
+  { context, job, course }: Chain,
+  stepList: StepListContext,
+  plan: StepPlan,
+): Refusal | undefined {
   const { now } = context;
   const isEnding = course === "cleans up";
   // Nobody is asked for leave in a job that must end.
@@ -105,11 +112,12 @@ export function refusal({ context, job, course }: Chain, place: StepListContext,
     const reason = skipReasons.find((each) => each === job.reason) ?? "StepFailed";
     return { type: "SKIP", reason, message: clip(job.message ?? "", shortMessage), now };
   }
-  const progress = isEnding ? progressOfEnding(job) : progressOfSteps(place.steps);
-  const asked = asks(plan.if, () => outerValues(place), progress);
-  if (!asked.ok) return cannotStart(place, plan, { reason: "ExpressionFailed", message: `if: ${asked.message}`, now });
+  const progress = isEnding ? progressOfEnding(job) : progressOfSteps(stepList.steps);
+  const asked = asks(plan.if, () => outerValues(stepList), progress);
+  if (!asked.ok)
+    return cannotStart(stepList, plan, { reason: "ExpressionFailed", message: `if: ${asked.message}`, now });
   if (asked.holds) return undefined;
-  const bad = place.steps.find(isBad);
+  const bad = stepList.steps.find(isBad);
   if (bad === undefined || plan.if?.asksStatus === true) {
     return { type: "SKIP", reason: "ConditionNotMet", message: notMet(plan.if), now };
   }

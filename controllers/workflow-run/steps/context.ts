@@ -28,7 +28,7 @@ export interface StepListContext {
 }
 
 /** The steps of a job. */
-export function jobPlace(context: JobContext, job: JobStatus): StepListContext {
+export function jobStepList(context: JobContext, job: JobStatus): StepListContext {
   return {
     plans: stepsOf(context.job),
     steps: job.steps ?? [],
@@ -38,19 +38,21 @@ export function jobPlace(context: JobContext, job: JobStatus): StepListContext {
   };
 }
 
-/** Where a step of a job, or of the Action that its step `parent` uses, stands; undefined when there is no such step. */
-export function placeOf(
+/**
+ * Finds a step in a job, or in the Action that the step `parent` uses. Returns undefined if the step does not exist.
+ */
+export function stepListOf(
   context: JobContext,
   job: JobStatus,
   { step, parent }: { readonly step: string; readonly parent?: string },
-): { readonly place: StepListContext; readonly plan: StepPlan } | undefined {
-  const outer = jobPlace(context, job);
+): { readonly stepList: StepListContext; readonly plan: StepPlan } | undefined {
+  const outer = jobStepList(context, job);
   const user = outer.plans.find(({ name }) => name === parent);
   const status = outer.steps.find(({ name }) => name === parent);
   const work = user && actionOf(user);
-  const place = user && work && status ? actionPlace(outer, user, work, status) : outer;
-  const plan = place.plans.find(({ name }) => name === step);
-  return plan && { place, plan };
+  const stepList = user && work && status ? actionStepList(outer, user, work, status) : outer;
+  const plan = stepList.plans.find(({ name }) => name === step);
+  return plan && { stepList, plan };
 }
 
 function jobValues({ job, instance }: JobContext, status: JobStatus) {
@@ -64,7 +66,7 @@ function resultSoFar({ phase, reason, steps = [] }: JobStatus): Result {
 }
 
 /** The steps of the Action that a step uses. It sees what `with` hands over, and nothing else of the job. */
-export function actionPlace(
+export function actionStepList(
   outer: StepListContext,
   parent: StepPlan,
   work: ActionWork,
@@ -99,29 +101,29 @@ function actionValues(outer: StepListContext, parent: StepPlan, { plan, action, 
   return { ok: true, values: { inputs: inputs.values, run, job } };
 }
 
-/** The variables of a step, with those of what is around it. */
-export function stepEnv(place: StepListContext, step: StepPlan): EnvResult {
-  const outer = place.env();
+/** Returns the variables of a step, including the inherited ones. */
+export function stepEnv(stepList: StepListContext, step: StepPlan): EnvResult {
+  const outer = stepList.env();
   if (!outer.ok || step.env.size === 0) return outer;
-  const values = stepValues(place, outer.env);
+  const values = stepValues(stepList, outer.env);
   return values.ok ? evaluateEnv(step.env, values.values, outer.env) : values;
 }
 
 /** What the `if` of a step can see: the variables around it, and not its own. */
-export function outerValues(place: StepListContext): Values {
-  const env = place.env();
-  return env.ok ? stepValues(place, env.env) : env;
+export function outerValues(stepList: StepListContext): Values {
+  const env = stepList.env();
+  return env.ok ? stepValues(stepList, env.env) : env;
 }
 
 /** What `run`, `with` and everything else of a step can see. */
-export function ownValues(place: StepListContext, step: StepPlan): Values {
-  const env = stepEnv(place, step);
-  return env.ok ? stepValues(place, env.env) : env;
+export function ownValues(stepList: StepListContext, step: StepPlan): Values {
+  const env = stepEnv(stepList, step);
+  return env.ok ? stepValues(stepList, env.env) : env;
 }
 
-function stepValues(place: StepListContext, env: Env): Values {
-  const known = place.values();
-  return known.ok ? { ok: true, values: { ...known.values, env, steps: stepsValues(place.steps) } } : known;
+function stepValues(stepList: StepListContext, env: Env): Values {
+  const known = stepList.values();
+  return known.ok ? { ok: true, values: { ...known.values, env, steps: stepsValues(stepList.steps) } } : known;
 }
 
 function once<T>(compute: () => T): () => T {

@@ -11,7 +11,7 @@ export const gateMover: StepMover<GateWork> = { advance: advanceGate, deadline: 
 
 function advanceGate(
   chain: Chain,
-  place: StepListContext,
+  stepList: StepListContext,
   plan: StepPlan & { readonly work: GateWork },
   old: StepStatus,
 ): AdvancedStep {
@@ -23,8 +23,8 @@ function advanceGate(
     observe: (snapshot) => {
       const step = stepGateStatus(snapshot);
       if (step.phase === "Waiting") {
-        return hasTurn(chain, place, plan)
-          ? (refusal(chain, place, plan) ?? observeGateTurn(place, plan, work, context.now))
+        return hasTurn(chain, stepList, plan)
+          ? (refusal(chain, stepList, plan) ?? observeGateTurn(stepList, plan, work, context.now))
           : undefined;
       }
       if (step.phase !== "Suspended") return undefined;

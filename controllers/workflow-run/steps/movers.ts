@@ -12,7 +12,10 @@ const movers: { readonly [Kind in Work["kind"]]: StepMover<Extract<Work, { kind:
   action: actionMover,
 };
 
-/** How a step moves, by its kind; workflows/steps/kinds.ts says what the language knows of it. */
+/**
+ * Returns the statechart, observer and effects for the step's kind. workflows/steps/kinds.ts defines how each kind is
+ * compiled.
+ */
 export function moverOf({ work }: StepPlan): StepMover<Work> {
   return movers[work.kind] as StepMover<Work>;
 }

@@ -16,7 +16,7 @@ export interface ActionContext {
   readonly context: JobContext;
   readonly job: JobStatus;
   /** Where the step stands, and where the steps of the Action do. */
-  readonly place: StepListContext;
+  readonly stepList: StepListContext;
   readonly inner: StepListContext;
   readonly plan: StepPlan;
   readonly work: ActionWork;
@@ -27,13 +27,13 @@ export interface ActionContext {
   readonly budget: Budget;
 }
 
-/** What is due for a step whose Action is at work, and whose own steps are as `step` says. */
+/** Returns the next event for a step whose Action is running, given the nested step statuses in `step`. */
 export function observeAction(input: ActionContext, step: StepStatus): StepActionEvent | undefined {
   const { context, plan, work, inner, isEnding, budget } = input;
   const { now } = context;
   const steps = step.steps ?? [];
   const continued = () => (passesOver(input) ? { continued: true } : {});
-  const end = { place: inner, outputs: work.plan.outputs, continued, budget, now };
+  const end = { stepList: inner, outputs: work.plan.outputs, continued, budget, now };
   if (step.phase === "Stopping")
     return hasStopped(steps, input.course) ? { type: "STEPS_ENDED", ...leftBehind(end) } : undefined;
   const summed = observeSum(steps, end);
@@ -52,7 +52,10 @@ export function observeAction(input: ActionContext, step: StepStatus): StepActio
     : { type: "WORKSPACE_LOST", message: gone, ...leftBehind(end), continued: false };
 }
 
-/** When a step that uses an Action is out of time; undefined without a limit, and when it is not at work. */
+/**
+ * Returns the time at which a step that uses an Action times out, or undefined if the step has no timeout or is not
+ * running.
+ */
 export function actionDeadline(plan: StepPlan, step: StepStatus): number | undefined {
   const start = parseTime(step.startTime);
   if (step.phase !== "Running") return undefined;
@@ -60,5 +63,5 @@ export function actionDeadline(plan: StepPlan, step: StepStatus): number | undef
 }
 
 /** Whether its failure is none for the job. */
-const passesOver = ({ place, plan }: ActionContext): boolean =>
-  holds(plan.continueOnError, () => ownValues(place, plan));
+const passesOver = ({ stepList, plan }: ActionContext): boolean =>
+  holds(plan.continueOnError, () => ownValues(stepList, plan));

@@ -7,10 +7,10 @@ import type { GateWork, StepPlan } from "#workflows/plan.ts";
 import { ownValues, type StepListContext } from "./context.ts";
 
 /** What is due for a gate whose turn it is. */
-export function observeGateTurn(place: StepListContext, plan: StepPlan, work: GateWork, now: number): StepGateEvent {
+export function observeGateTurn(stepList: StepListContext, plan: StepPlan, work: GateWork, now: number): StepGateEvent {
   const deadline = work.durationMs === undefined ? {} : { deadline: timestamp(now + work.durationMs) };
   if (work.message === undefined) return { type: "START", ...deadline, now };
-  const values = ownValues(place, plan);
+  const values = ownValues(stepList, plan);
   const message = values.ok ? evaluateTemplate(work.message, values.values) : values;
   if (!message.ok) {
     return { type: "CANNOT_START", reason: "ExpressionFailed", message: `message: ${message.message}`, now };
@@ -39,7 +39,7 @@ export function observeGate(
   };
 }
 
-/** When a gate that waits opens by itself; undefined when it never does. */
+/** Returns the time at which a waiting gate opens automatically, or undefined if it never does. */
 export function gateDeadline({ phase, gate }: StepStatus): number | undefined {
   return phase === "Suspended" ? parseTime(gate?.deadline) : undefined;
 }

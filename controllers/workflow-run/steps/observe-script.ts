@@ -20,7 +20,7 @@ export interface StepContext {
   readonly context: JobContext;
   /** The job as this pass has left it. */
   readonly job: JobStatus;
-  readonly place: StepListContext;
+  readonly stepList: StepListContext;
   readonly plan: StepPlan;
   /** The step as the API server has it; only what it names can be missing there. */
   readonly stored: Pick<StepStatus, "runName"> | undefined;
@@ -30,15 +30,15 @@ export interface StepContext {
 }
 
 /** What is due for a step whose turn it is to run. */
-export function observeTurn({ context, job, place, plan }: StepContext, step: StepStatus): StepEvent | undefined {
+export function observeTurn({ context, job, stepList, plan }: StepContext, step: StepStatus): StepEvent | undefined {
   const { now } = context;
   if (lostFiles(context, job) !== undefined) return undefined; // the job's business
-  const built = buildRun(context, job, place, plan, step.collision ?? 0);
+  const built = buildRun(context, job, stepList, plan, step.collision ?? 0);
   if (built.ok) return { type: "START", runName: built.run.metadata.name, now };
   // The Runtime may still come; its workspace says that it is waited for.
   if (built.reason === "RuntimeNotFound") return undefined;
   const reason = cannotStartReasons.find((each) => each === built.reason) ?? "ExpressionFailed";
-  return cannotStart(place, plan, { reason, message: built.message, now });
+  return cannotStart(stepList, plan, { reason, message: built.message, now });
 }
 
 /**
@@ -52,13 +52,13 @@ function lostFiles(context: JobContext, job: JobStatus): string | undefined {
 
 /** What is due for a step whose child Run was ordered. */
 export function observeRun(input: StepContext, step: StepStatus): StepEvent | undefined {
-  const { context, job, place, plan, stored, isEnding } = input;
+  const { context, job, stepList, plan, stored, isEnding } = input;
   const { seen, now } = context;
   const name = step.runName ?? "";
   // Ordered in this very pass: nothing can be there yet.
   if (stored?.runName !== name) return undefined;
   const found = seen.runs.get(name) ?? { kind: "absent" };
-  const nextName = () => runNameOf(context, job, plan, place.parent, (step.collision ?? 0) + 1);
+  const nextName = () => runNameOf(context, job, plan, stepList.parent, (step.collision ?? 0) + 1);
 
   if (found.kind !== "ours") {
     const child = { kind: "Run", name, isTaken: found.kind === "foreign", isStopping: step.phase === "Stopping" };
@@ -156,8 +156,8 @@ function wordsOf(run: Run, { context, job }: StepContext): string | undefined {
 }
 
 /** Whether its failure is none for the job. */
-function passesOver({ place, plan }: StepContext): boolean {
-  return holds(plan.continueOnError, () => ownValues(place, plan));
+function passesOver({ stepList, plan }: StepContext): boolean {
+  return holds(plan.continueOnError, () => ownValues(stepList, plan));
 }
 
 /** How many artifacts the job would have with those of a Run; a name that is there already is replaced. */

@@ -11,17 +11,17 @@ import { observeRun, observeTurn, type StepContext } from "./observe-script.ts";
 /** A script: one child Run. */
 export const scriptMover: StepMover<ScriptWork> = { advance: advanceRun, deadline: () => undefined };
 
-function advanceRun(chain: Chain, place: StepListContext, plan: StepPlan, old: StepStatus): AdvancedStep {
+function advanceRun(chain: Chain, stepList: StepListContext, plan: StepPlan, old: StepStatus): AdvancedStep {
   const { context, budget, stored } = chain;
   // The job with these steps: those of an Action are inside one of its own.
-  const job = jobWith(chain, place);
+  const job = jobWith(chain, stepList);
   const input: StepContext = {
     context,
     job,
-    place,
+    stepList,
     plan,
     stored: stored?.find(({ name }) => name === plan.name),
-    isEnding: stepCourse(chain, place, plan) !== "goes on",
+    isEnding: stepCourse(chain, stepList, plan) !== "goes on",
     budget,
   };
   const settled = settle({
@@ -31,7 +31,9 @@ function advanceRun(chain: Chain, place: StepListContext, plan: StepPlan, old: S
       const step = stepStatus(snapshot);
       switch (step.phase) {
         case "Waiting":
-          return hasTurn(chain, place, plan) ? (refusal(chain, place, plan) ?? observeTurn(input, step)) : undefined;
+          return hasTurn(chain, stepList, plan)
+            ? (refusal(chain, stepList, plan) ?? observeTurn(input, step))
+            : undefined;
         case "Running":
         case "Stopping":
           return observeRun(input, step);
@@ -42,7 +44,7 @@ function advanceRun(chain: Chain, place: StepListContext, plan: StepPlan, old: S
   });
   const status = settled.changed ? stepStatus(settled.snapshot) : old;
   const artifacts = status.phase === "Succeeded" ? artifactsOf(context, status) : [];
-  const parent = place.parent?.name;
+  const parent = stepList.parent?.name;
   const effects = settled.effects.map((effect) => (parent === undefined ? effect : { ...effect, parent }));
   return { status, artifacts, effects };
 }

@@ -6,14 +6,14 @@ import type { ChainEvent } from "#machines/work/chain.ts";
 import type { Why } from "#machines/work/turn.ts";
 import type { Template } from "#workflows/expressions/compile.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/outputs.ts";
-import { type Budget, noRoom } from "../budget.ts";
+import { type Budget, outputsTooLarge } from "../budget.ts";
 import type { Course } from "../cleanup.ts";
 import { outerValues, type StepListContext } from "../steps/context.ts";
 
 /** What the end of a chain looks at. */
 export interface ChainEnd {
   /** Where its steps stand. */
-  readonly place: StepListContext;
+  readonly stepList: StepListContext;
   /** As they are declared. */
   readonly outputs: ReadonlyMap<string, Template>;
   /** Whether its failure counts. */
@@ -22,9 +22,9 @@ export interface ChainEnd {
   readonly now: number;
 }
 
-/** What an end without success records: outputs as far as they have a value and there is room for them. */
-export function leftBehind({ place, outputs: declared, continued, budget, now }: ChainEnd) {
-  const values = outerValues(place);
+/** Returns the outputs to record after an unsuccessful end: those that have a value and fit into the status. */
+export function leftBehind({ stepList, outputs: declared, continued, budget, now }: ChainEnd) {
+  const values = outerValues(stepList);
   const outputs = values.ok ? knownOutputs(declared, values.values) : {};
   return { ...(Object.keys(outputs).length > 0 && budget.takeOutputs(outputs) && { outputs }), ...continued(), now };
 }
@@ -39,13 +39,13 @@ export function observeSum<Other = never>(
   if (sum === "Open") return undefined;
   if (sum === "Failed") return instead?.(causeOf(steps)) ?? { type: "STEP_FAILED", ...leftBehind(end) };
   const { now } = end;
-  const values = outerValues(end.place);
+  const values = outerValues(end.stepList);
   const result = values.ok
     ? evaluateOutputs(end.outputs, values.values)
     : { ...values, reason: "ExpressionFailed" as const };
   if (result.ok && end.budget.takeOutputs(result.outputs))
     return { type: "STEPS_SUCCEEDED", outputs: result.outputs, now };
-  const { reason, message } = result.ok ? noRoom : result;
+  const { reason, message } = result.ok ? outputsTooLarge : result;
   return instead?.({ reason, message }) ?? { type: "OUTPUTS_FAILED", reason, message, ...end.continued(), now };
 }
 

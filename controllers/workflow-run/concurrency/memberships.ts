@@ -12,18 +12,21 @@ import type { Turns } from "./groups.ts";
 /** Characters of the name of a group. */
 const maxGroup = boundOf(ConcurrencyStatus.properties.group);
 
-/** The places of one run and its jobs in concurrency groups, during one pass. Nobody's turn comes before the place is stored. */
-export class Places {
+/**
+ * The concurrency group memberships of one run and its jobs during one pass. A member only gets its turn after its
+ * membership is stored.
+ */
+export class GroupMemberships {
   readonly #all: Map<string | undefined, ConcurrencyStatus>;
 
   constructor({ concurrency = [] }: WorkflowRunStatus, turns: Turns | undefined) {
-    const moved = concurrency.map((place) => {
-      const [event, snapshot] = [turns?.get(place.job), restoreConcurrency(place)];
+    const moved = concurrency.map((membership) => {
+      const [event, snapshot] = [turns?.get(membership.job), restoreConcurrency(membership)];
       return event && snapshot.can(event)
         ? concurrencyStatus(step(concurrencyMachine, snapshot, event).snapshot)
-        : place;
+        : membership;
     });
-    this.#all = new Map(moved.map((place) => [place.job, place]));
+    this.#all = new Map(moved.map((membership) => [membership.job, membership]));
   }
 
   /** @param job absent for the run itself */
@@ -52,10 +55,10 @@ export class Places {
   }
 }
 
-/** Whether nobody else of its group is in progress. */
-export const hasTurn = (place: ConcurrencyStatus | undefined): boolean =>
-  place?.phase === "InProgress" || place?.phase === "Cancelling";
+/** Whether it is this member's turn, which means that no other member of the group is in progress. */
+export const hasTurn = (membership: ConcurrencyStatus | undefined): boolean =>
+  membership?.phase === "InProgress" || membership?.phase === "Cancelling";
 
 /** Why it has to end; undefined while it need not. */
-export const whySuperseded = (place: ConcurrencyStatus | undefined): string | undefined =>
-  place?.phase === "Cancelled" || place?.phase === "Cancelling" ? (place.message ?? "") : undefined;
+export const whySuperseded = (membership: ConcurrencyStatus | undefined): string | undefined =>
+  membership?.phase === "Cancelled" || membership?.phase === "Cancelling" ? (membership.message ?? "") : undefined;
