@@ -24,7 +24,7 @@ const cases: Record<string, { word: string; want: string | undefined }> = {
   "a short word is not turned into another one": { word: "x", want: undefined },
 };
 
-test("a name of one letter is not turned into another one", () => {
+test("a one-letter name gets no suggestion", () => {
   expect(closest("b", ["a"])).toBeUndefined();
   expect(closest("A", ["a"])).toBe("a");
 });

@@ -1,7 +1,7 @@
-/** Edits that may lie between a word and the one that was meant: a third of its letters, at least one of two, at most three. */
+/** The maximum edit distance for a suggestion: a third of the word's length, between 1 and 3. It is 0 for a single letter. */
 const allowance = (word: string) => Math.min(3, Math.max(word.length > 1 ? 1 : 0, Math.floor(word.length / 3)));
 
-/** The candidate that was probably meant by a word that is none of them. Case does not count. */
+/** Returns the candidate that a misspelled word most likely means. The comparison ignores case. */
 export function closest(word: string, candidates: Iterable<string>): string | undefined {
   let best: string | undefined;
   let bestDistance = allowance(word) + 1;
@@ -12,13 +12,13 @@ export function closest(word: string, candidates: Iterable<string>): string | un
   return best;
 }
 
-/** `Did you mean X?`, or nothing when no candidate is near. */
+/** Returns `Did you mean X?`, or undefined if no candidate is close enough. */
 export function suggestion(word: string, candidates: Iterable<string>): string | undefined {
   const meant = closest(word, candidates);
   return meant === undefined ? undefined : `Did you mean ${meant}?`;
 }
 
-/** Letters to insert, remove, change or swap with their neighbour (optimal string alignment). */
+/** Counts the insertions, deletions, substitutions and adjacent swaps between two strings (optimal string alignment). */
 export function editDistance(a: string, b: string): number {
   const width = b.length + 1;
   let beforeLast: number[] = [];

@@ -2,61 +2,61 @@ import type { Cancel, Clock, Logger, Random } from "#kube/ports.ts";
 import type { DownloadFiles } from "#sdk/artifacts/download.ts";
 import type { Connection } from "#sdk/cluster/connection.ts";
 
-/** One of the streams that people read. */
+/** An output stream, such as standard output or standard error. */
 export interface Output {
   /**
-   * Text for people, in which nothing but our own colors steers a terminal: some of its words are always of others. What is to go
-   * out as it is (output of programs, data for other programs, what moves the cursor) comes as bytes.
+   * Strings are sanitized, because they can contain untrusted text: only krt's own colors may control the terminal. Pass bytes to
+   * write data unchanged, such as program output, machine-readable data or cursor movements.
    */
   write(text: string | Uint8Array): void;
-  /** Whether somebody watches a terminal that can be redrawn. */
+  /** Whether the stream is a terminal that supports redrawing. */
   readonly isTerminal: boolean;
   readonly color: boolean;
-  /** Size in characters; what a common terminal has where nobody knows. */
+  /** The size in characters, or a typical terminal size if it is unknown. */
   columns(): number;
   rows(): number;
   onResize(listener: () => void): Cancel;
 }
 
-/** What of the file system the commands read. Errors are of Node, with `code`. */
+/** Read access to the file system. Methods throw Node errors with a `code`. */
 export interface InputFiles {
-  /** Names in a directory; undefined when the path is no directory. */
+  /** Returns the names in a directory, or undefined if the path is not a directory. */
   list(path: string): Promise<readonly string[] | undefined>;
   read(path: string): Promise<Uint8Array>;
-  /** Everything that comes through standard input. */
+  /** Reads all of standard input. */
   readInput(): Promise<Uint8Array>;
-  /** Whether a file or another program is behind standard input; nothing of it is read, so a loop over its lines goes on. */
+  /** Whether standard input is a file or a pipe. This consumes no input, so a shell loop that reads it is not affected. */
   hasInput(): boolean;
-  /** What git knows of the sources that a file belongs to. */
+  /** Returns information about the Git repository that contains a file. */
   repositoryOf(path: string): Promise<Repository>;
-  /** The directory with the source of an action, `OWNER/REPOSITORY[/PATH]@REF`; undefined where it cannot be had. */
+  /** Returns the source directory of a GitHub action, `OWNER/REPOSITORY[/PATH]@REF`, or undefined if it cannot be fetched. */
   actionSource(uses: string, server: string): Promise<string | undefined>;
 }
 
-/** The sources around a file. */
+/** The Git repository that contains a file. */
 export interface Repository {
-  /** Their first directory, absolute; that of the file itself where git knows none. */
+  /** The absolute path of the repository root, or the file's directory if it is not in a repository. */
   readonly directory: string;
   /** Commit, and branch where one is checked out. */
   readonly sha?: string;
   readonly branch?: string;
-  /** The one that `origin` names, else main or master where there is one. */
+  /** The default branch of `origin`, or else main or master if one exists. */
   readonly defaultBranch?: string;
-  /** Address of `origin`, without a password or token: it is written into objects. */
+  /** The URL of `origin`. Credentials are removed, because the URL is stored in objects. */
   readonly origin?: string;
 }
 
-/** Standard input while somebody types, or another program writes. */
+/** Standard input as a stream, from a terminal or another program. */
 export interface Input {
   readonly isTerminal: boolean;
   /**
-   * Takes what comes, to be read once.
-   * @param raw every key as it is pressed, Ctrl-C too; only of a terminal
+   * Opens the stream, which can be read only once.
+   * @param raw on a terminal, delivers every key press immediately, including Ctrl-C
    */
   open(raw: boolean): { readonly bytes: AsyncIterable<Uint8Array>; close(): void };
 }
 
-/** Files that are copied from and to sessions. Errors are of Node, with `code`. */
+/** Local files for `krt session cp`. Methods throw Node errors with a `code`. */
 export interface CopyFiles {
   /** Returns undefined if nothing is there. With `keep`, a link is `Other`, like a pipe, a socket or a device. */
   kind(path: string, links?: "follow" | "keep"): Promise<"File" | "Directory" | "Other" | undefined>;
@@ -73,40 +73,40 @@ export interface CopyFiles {
   makeDirectory(path: string): Promise<void>;
 }
 
-/** The directories in which temporary clusters keep everything. */
+/** The state directories of temporary clusters. */
 export interface StateDirectories {
-  /** Makes an empty one, readable by its owner only, with a path that is short enough for the sockets below it. */
+  /** Creates an empty directory that only its owner can read. Its path is short enough for the sockets inside it. */
   make(): Promise<string>;
   remove(path: string): Promise<void>;
-  /** Removes it at once and without waiting, should the process be ended by a second Ctrl-C. */
+  /** Removes the directory synchronously if the process exits abruptly, for example after a second Ctrl-C. */
   removeOnAbruptExit(path: string): Cancel;
 }
 
 /** The log of the components of a cluster in this process. */
 export interface LogFile {
   readonly logger: Logger;
-  /** The last lines, as they stand in the file. */
+  /** Returns the last lines of the file. */
   tail(lines: number): readonly string[];
   close(): void;
 }
 
-/** Which cluster is meant. */
+/** Selects a cluster. */
 export interface ConnectChoice {
-  /** `--kubeconfig`; default the files of `$KUBECONFIG`, then `~/.kube/config`. */
+  /** `--kubeconfig`. Defaults to the files in `$KUBECONFIG`, and then `~/.kube/config`. */
   readonly file?: string | undefined;
-  /** `--context`; default the current one. */
+  /** `--context`. Defaults to the current context. */
   readonly context?: string | undefined;
-  /** Told what the cluster warns of. */
+  /** Called with each warning from the cluster. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
 
-/** The processes of this machine that local clusters consist of. */
+/** Manages the processes and directories of local clusters. */
 export interface Machine {
-  /** Makes a directory if there is none, readable by its owner only. @returns its real path @throws CliError */
+  /** Creates the directory if needed, readable only by its owner. @returns its real path @throws CliError */
   makeDirectory(path: string): Promise<string>;
-  /** Starts `krt` with these arguments in a process that outlives this one; its output goes to the end of a file. */
+  /** Starts `krt` with these arguments as a detached process, and appends its output to a file. */
   spawn(args: readonly string[], logFile: string): { readonly pid: number; readonly ended: Promise<string> };
-  /** False when there is no such process any more. */
+  /** Returns false if the process no longer exists. */
   signal(pid: number, name: "SIGTERM" | "SIGKILL"): boolean;
   isAlive(pid: number): boolean;
   /**
@@ -117,7 +117,7 @@ export interface Machine {
   crash(podUid: string, component: string): Promise<number>;
 }
 
-/** Everything that the commands take from the world. */
+/** All external dependencies of the commands. */
 export interface Environment {
   readonly out: Output;
   readonly err: Output;
@@ -132,25 +132,25 @@ export interface Environment {
   openLogFile(path: string, verbose: boolean): Promise<LogFile>;
   readonly clock: Clock;
   readonly random: Random;
-  /** Aborted by the first Ctrl-C (or SIGTERM, SIGHUP, or a reader of our output that went away). */
+  /** Aborted by the first Ctrl-C, by SIGTERM or SIGHUP, or when the output stream is closed. */
   readonly interrupted: AbortSignal;
-  /** Calls at the second Ctrl-C, which otherwise ends the process at once. */
+  /** Calls the listener on the second Ctrl-C, which otherwise exits the process immediately. */
   onSecondInterrupt(listener: () => void): Cancel;
   /**
-   * Asks a person on the terminal, and resolves with the line that was typed.
-   * @returns undefined where nobody can be asked, at the end of the input, and when the signal is aborted
+   * Prompts the user on the terminal, and resolves with the line that they type.
+   * @returns undefined if there is no terminal, the input ends, or the signal is aborted
    */
   ask(question: string, signal?: AbortSignal): Promise<string | undefined>;
-  /** Variables of this process. */
+  /** The environment variables of this process. */
   readonly variables: Readonly<Record<string, string | undefined>>;
   /** How the command was called: `krt`, or `kubectl krt` as a plug-in. */
   readonly invokedAs: string;
   /** @throws CliError when no kubeconfig leads to a cluster */
   connect(choice: ConnectChoice): Promise<Connection>;
-  /** Names of the contexts of the kubeconfig that counts. */
+  /** Returns the context names in the selected kubeconfig. */
   contexts(file: string | undefined): Promise<readonly string[]>;
   readonly downloads: DownloadFiles;
-  /** Shows an address in the browser of whoever sits here, where there is one. */
+  /** Opens a URL in the user's browser, if one is available. */
   openInBrowser(url: string): void;
   readonly machine: Machine;
   /** Version of this installation. */

@@ -1,15 +1,15 @@
 import { type ExitCode, exitCodes } from "./exit-codes.ts";
 
 /**
- * Something that ends the command.
+ * An expected error that ends the command.
  *
- * What to do: print {@link errorLines} and exit with the code. It needs no stack trace.
+ * To handle it, print {@link errorLines} and exit with its code. Do not print a stack trace.
  */
 export class CliError extends Error {
   override readonly name = "CliError";
   /** What to do next: a sentence. */
   readonly advice: string | undefined;
-  /** Lines that help to understand it, e.g. the end of a log. */
+  /** Additional lines of context, such as the end of a log. */
   readonly details: readonly string[];
   readonly exitCode: ExitCode;
 
@@ -24,7 +24,7 @@ export class CliError extends Error {
   }
 }
 
-/** The lines that tell people of an error. */
+/** Formats an error for the user. */
 export function errorLines({ message, advice, details }: CliError): string[] {
   return [
     `krt: ${message}`,

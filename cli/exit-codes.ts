@@ -1,4 +1,4 @@
-/** How `krt` ends; shown by its help and in docs/krt.md. */
+/** The exit codes of `krt`. They are listed in its help and in docs/krt.md. */
 export const exitCodes = {
   succeeded: 0,
   failed: 1,
@@ -11,7 +11,7 @@ export const exitCodes = {
   interrupted: 130,
 } as const;
 
-/** One of {@link exitCodes}, or that of the program of a Run. */
+/** One of {@link exitCodes}, or the exit code of a Run's program. */
 export type ExitCode = number;
 
 /** What each code means, in the order of the help. */

@@ -101,19 +101,19 @@ test.each(Object.entries(mistakes))("%s", async (_, { argv, want }) => {
   expect(await krt(...argv)).toEqual({ code: exitCodes.usage, out: [], err: want });
 });
 
-test("without a command the help is shown, as an answer to a mistake", async () => {
+test("without a command, the help is shown as a usage error", async () => {
   const { code, out, err } = await krt();
   expect({ code, out }).toEqual({ code: exitCodes.usage, out: [] });
   expect(err[0]).toBe("Usage: krt [options] [command]");
 });
 
-test("a fault of ours is not taken for a mistake of the user", async () => {
+test("an internal error is not reported as a user error", async () => {
   const { code, err } = await krt("local", "run", "runtime.yaml", "workflow.yaml");
   expect(code).toBe(exitCodes.platform);
   expect(err[0]).toBe("krt: internal error in krt; please report it: Error: no cluster may be started here");
 });
 
-test("Ctrl-C while a command waits is no fault of krt", async () => {
+test("Ctrl-C while a command is waiting is not an internal error", async () => {
   const { env, err } = fakeEnvironment(files);
   const interrupted = AbortSignal.abort(new Error("SIGINT"));
   const code = await runCommand(["function", "delete", "a"], {

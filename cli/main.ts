@@ -32,10 +32,10 @@ const wordsOf = (command: Command): string[] => (command.parent ? [...wordsOf(co
  */
 export async function runCommand(
   argv: readonly string[],
-  world: Environment,
+  base: Environment,
   onStart?: (path: string) => void,
 ): Promise<ExitCode> {
-  const env = { ...world, out: forPeople(world.out), err: forPeople(world.err) };
+  const env = { ...base, out: forPeople(base.out), err: forPeople(base.err) };
   let code: ExitCode = exitCodes.succeeded;
   try {
     await createProgram(env, (ended) => {
@@ -54,7 +54,7 @@ const isCausedBy = (error: unknown, reason: unknown): boolean =>
   error === reason || (error instanceof Error && isCausedBy(error.cause, reason));
 
 function report(error: unknown, env: Environment): ExitCode {
-  // Commander has said what there is to say; help and version are no errors.
+  // Commander has already printed its message. Help and version are not errors.
   if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.succeeded : exitCodes.usage;
   if (env.interrupted.aborted && isCausedBy(error, env.interrupted.reason)) return exitCodes.interrupted;
   if (error instanceof ManifestError) {

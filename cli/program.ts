@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { addArtifact } from "./commands/artifact.ts";
 import { addCancel } from "./commands/cancel.ts";
-import { refuseOthers } from "./commands/command.ts";
+import { rejectUnknownCommands } from "./commands/command.ts";
 import { addCompletion } from "./commands/completion.ts";
 import { addConsole } from "./commands/console.ts";
 import { addDelete } from "./commands/delete.ts";
@@ -58,7 +58,7 @@ const commands = [
 
 const actions = ["suspend", "resume", "stop", "terminate", "retry"];
 
-/** What people who know other tools look for, and where it is. */
+/** Commands that users of other tools commonly try, and what to use instead. */
 const elsewhere: Readonly<Record<string, string>> = {
   rerun: "Use `krt workflow retry NAME`.",
   view: "Use `krt workflow get NAME`, or `krt describe NAME` for a Run.",
@@ -86,7 +86,7 @@ const elsewhere: Readonly<Record<string, string>> = {
 };
 
 /**
- * The commands of `krt`. Each has a file of its own, which adds it to its parent.
+ * Creates the `krt` command tree. Each command is defined in a separate file.
  *
  * @param end called with the exit code of the command that was run
  */
@@ -109,11 +109,11 @@ export function createProgram(env: Environment, end: (code: ExitCode) => void): 
   program.addHelpText("after", exitCodeHelp);
   program.showHelpAfterError(`     See ${env.invokedAs} --help.`);
   for (const add of commands) add(program, env, end);
-  refuseOthers(program, env, "", elsewhere);
+  rejectUnknownCommands(program, env, "", elsewhere);
   const local = program.command("local").description("run and manage a local cluster, without Kubernetes");
   local.showHelpAfterError(`     See ${env.invokedAs} local --help.`);
   for (const add of [addLocalRun, addUp, addDown, addStatus, addPod, addReset]) add(local, env, end);
-  refuseOthers(local, env, "local", {});
+  rejectUnknownCommands(local, env, "local", {});
   acceptGlobalFlags(program, env);
   return program;
 }

@@ -5,52 +5,54 @@ import { ownResources, runs, runtimes, workflowRuns, workflows } from "#api/reso
 import { namespaces } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isNotFound, StatusError, TransportError } from "#kube/transport.ts";
+import type { ClientContext } from "#sdk/context.ts";
 import { OperationFailedError, SessionEndedError, SessionOpenTimeoutError } from "#sdk/sessions/errors.ts";
 import { closest } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { kindCalled } from "./object-name.ts";
-import type { Session } from "./session.ts";
 
-/** What the error is for, and where. */
-export type ErrorContext = Pick<Session, "client" | "server" | "namespace">;
+/** The cluster and namespace in which an error occurred. */
+export interface ErrorContext extends Pick<ClientContext, "client" | "namespace"> {
+  readonly server: string;
+}
 
 /**
- * An answer of the cluster as one line and the next step. Anything that is none stays what it is.
+ * Converts an error from the cluster into a one-line message with advice. Returns any other error unchanged.
  */
-export async function clusterError(error: unknown, place: ErrorContext): Promise<unknown> {
+export async function clusterError(error: unknown, context: ErrorContext): Promise<unknown> {
   if (error instanceof SessionOpenTimeoutError) {
     const advice = "Close a session (see `krt session list`), add replicas to the Runtime, or raise --open-timeout.";
-    return refusal(error.message, error, exitCodes.timeout, advice);
+    return cliError(error.message, error, exitCodes.timeout, advice);
   }
   if (error instanceof SessionEndedError) {
-    return refusal(error.message, error, exitCodes.refused, "Open a new session with `krt session start`.");
+    return cliError(error.message, error, exitCodes.refused, "Open a new session with `krt session start`.");
   }
-  if (error instanceof OperationFailedError) return refusal(error.message, error, exitCodes.failed, undefined);
-  if (error instanceof TransportError) return unreachable(error, place.server);
+  if (error instanceof OperationFailedError) return cliError(error.message, error, exitCodes.failed, undefined);
+  if (error instanceof TransportError) return unreachable(error, context.server);
   if (!(error instanceof StatusError)) return error;
-  if (error.code === 401) return expired(error, place.server);
+  if (error.code === 401) return expired(error, context.server);
   if (error.code === 403) return forbidden(error);
-  if (error.code === 404) return notFound(error, place);
-  if (error.code === 409 && error.reason === "AlreadyExists") return taken(error, place);
+  if (error.code === 404) return notFound(error, context);
+  if (error.code === 409 && error.reason === "AlreadyExists") return alreadyExists(error, context);
   if (error.code === 422 || error.code === 400) return invalid(error);
   const exitCode = error.code >= 500 || error.code === 429 ? exitCodes.platform : exitCodes.refused;
   const advice = error.code === 429 ? "The cluster is busy. Try again later." : undefined;
-  return refusal(`the cluster returned error ${error.code}: ${error.message}`, error, exitCode, advice);
+  return cliError(`the cluster returned error ${error.code}: ${error.message}`, error, exitCode, advice);
 }
 
-function refusal(message: string, cause: Error, exitCode: number, advice: string | undefined): CliError {
+function cliError(message: string, cause: Error, exitCode: number, advice: string | undefined): CliError {
   return new CliError(message, { cause, exitCode, ...(advice === undefined ? {} : { advice }) });
 }
 
-/** The innermost cause says what happened; the outer ones repeat the request. */
+/** Reports the innermost cause, because the outer errors only repeat the request. */
 function unreachable(error: TransportError, server: string): CliError {
   let cause: unknown = error;
   while (cause instanceof Error && cause.cause !== undefined) cause = cause.cause;
   const code = (cause as { code?: string }).code;
   const inner = cause instanceof AggregateError ? cause.errors[0] : cause;
   const why = code === "ECONNREFUSED" ? "connection refused" : errorMessage(inner);
-  return refusal(
+  return cliError(
     `cannot connect to the cluster at ${server}: ${why}`,
     error,
     exitCodes.platform,
@@ -59,7 +61,7 @@ function unreachable(error: TransportError, server: string): CliError {
 }
 
 function expired(error: StatusError, server: string): CliError {
-  return refusal(
+  return cliError(
     `the cluster at ${server} rejected your credentials (401 Unauthorized)`,
     error,
     exitCodes.refused,
@@ -67,14 +69,14 @@ function expired(error: StatusError, server: string): CliError {
   );
 }
 
-/** How the API server words it. */
+/** Matches the API server's message for a denied request. */
 const cannot = /cannot (\S+) resource "([^"]+)" in API group "([^"]*)"(?: in the namespace "([^"]+)")?/;
 
 function forbidden(error: StatusError): CliError {
   const [home, workspace] = causeIn(error.status.details, "WorkspaceForbidden")?.split("/") ?? [];
   if (workspace !== undefined) {
     const asks = `kubectl auth can-i use persistentworkspaces.kruntimes.io/${workspace} --subresource=use -n ${home}`;
-    return refusal(
+    return cliError(
       `you do not have permission to use workspace ${workspace} in namespace ${home} (403 Forbidden)`,
       error,
       exitCodes.refused,
@@ -83,13 +85,13 @@ function forbidden(error: StatusError): CliError {
   }
   const [, verb, resource, group, namespace] = cannot.exec(error.message) ?? [];
   if (verb === undefined || resource === undefined) {
-    return refusal(`permission denied: ${error.message}`, error, exitCodes.refused, undefined);
+    return cliError(`permission denied: ${error.message}`, error, exitCodes.refused, undefined);
   }
   const where = namespace === undefined ? "across all namespaces" : `in namespace ${namespace}`;
   const [plural = "", subresource] = resource.split("/");
   const name = / "([^"]+)" is forbidden/.exec(error.message)?.[1];
   const target = `${group ? `${plural}.${group}` : plural}${name === undefined ? "" : `/${name}`}${subresource === undefined ? "" : ` --subresource=${subresource}`}`;
-  return refusal(
+  return cliError(
     `you do not have permission to ${verb} ${resource} ${where} (403 Forbidden)`,
     error,
     exitCodes.refused,
@@ -97,37 +99,37 @@ function forbidden(error: StatusError): CliError {
   );
 }
 
-async function notFound(error: StatusError, place: ErrorContext): Promise<CliError> {
+async function notFound(error: StatusError, context: ErrorContext): Promise<CliError> {
   const { name, kind: plural, group } = error.status.details ?? {};
   if (name === undefined || name === "" || plural === undefined) {
-    return refusal(
-      `the cluster at ${place.server} does not have the kruntimes resource types`,
+    return cliError(
+      `the cluster at ${context.server} does not have the kruntimes resource types`,
       error,
       exitCodes.refused,
       "Check that kruntimes is installed on the cluster, or select another cluster with --context.",
     );
   }
-  if (plural === namespaces.plural && !group) return missingNamespace(name, place, error);
+  if (plural === namespaces.plural && !group) return missingNamespace(name, context, error);
   const resource = ownResources.find((one) => typeof one === "object" && one.plural === plural);
-  const missing = await namespaceProblem(place);
+  const missing = await namespaceProblem(context);
   if (missing !== undefined) return missing;
   const what = resource?.kind ?? plural;
-  return refusal(
-    `${what} "${name}" not found in namespace ${place.namespace}`,
+  return cliError(
+    `${what} "${name}" not found in namespace ${context.namespace}`,
     error,
     exitCodes.refused,
-    resource === undefined ? undefined : await nameAdvice(resource, name, place),
+    resource === undefined ? undefined : await nameAdvice(resource, name, context),
   );
 }
 
-function taken(error: StatusError, { namespace }: ErrorContext): CliError {
+function alreadyExists(error: StatusError, { namespace }: ErrorContext): CliError {
   const { name = "", kind: plural = "" } = error.status.details ?? {};
   const what = ownResources.find((one) => typeof one === "object" && one.plural === plural)?.kind ?? plural;
   const advice = "Choose another name, or omit the name to have one generated.";
-  return refusal(`${what} "${name}" already exists in namespace ${namespace}`, error, exitCodes.refused, advice);
+  return cliError(`${what} "${name}" already exists in namespace ${namespace}`, error, exitCodes.refused, advice);
 }
 
-/** The commands that list what others show by name. */
+/** The command that lists each kind. */
 const lists: Readonly<Record<string, string>> = {
   Run: "list",
   Runtime: "runtime list",
@@ -135,7 +137,7 @@ const lists: Readonly<Record<string, string>> = {
   WorkflowRun: "workflow list",
 };
 
-/** The names that are there, or the one that was meant. */
+/** Suggests a similar name, or lists the names that exist. */
 export async function nameAdvice(
   resource: ResourceType<KubeObject>,
   name: string,
@@ -147,7 +149,7 @@ export async function nameAdvice(
   if (asked !== undefined)
     return `To list ${asked}s, run \`krt ${lists[asked]}\`. To select one, give only its name, without the kind.`;
   try {
-    // Who may not read other kinds gets the advice for this one.
+    // A user who cannot read other kinds still gets the advice for this kind.
     const other = await namesake(resource, name, { client, namespace }).catch(() => undefined);
     if (other !== undefined) return other;
     const { items } = await client.of(resource).list({ namespace, limit: 500 });
@@ -166,7 +168,7 @@ export async function nameAdvice(
   }
 }
 
-/** What people mean by the name of another kind, and the command for that. */
+/** For each kind, the kinds that users confuse it with, and the commands for those kinds. */
 const namesakes: Readonly<Record<string, readonly (readonly [ResourceType<KubeObject>, (name: string) => string])[]>> =
   {
     Run: [
@@ -181,7 +183,7 @@ const namesakes: Readonly<Record<string, readonly (readonly [ResourceType<KubeOb
     ],
   };
 
-/** What to do when the name is that of an object of another kind. */
+/** Returns advice if the name belongs to an object of another kind. */
 async function namesake(
   { kind }: ResourceType<KubeObject>,
   text: string,
@@ -195,13 +197,13 @@ async function namesake(
   return undefined;
 }
 
-/** The error for a namespace that does not exist; undefined when it does, or nobody may know. */
-export async function namespaceProblem(place: ErrorContext): Promise<CliError | undefined> {
+/** Returns an error if the namespace does not exist. Returns undefined if it exists or cannot be checked. */
+export async function namespaceProblem(context: ErrorContext): Promise<CliError | undefined> {
   try {
-    await place.client.of(namespaces).get({ name: place.namespace });
+    await context.client.of(namespaces).get({ name: context.namespace });
     return undefined;
   } catch (error) {
-    return isNotFound(error) ? missingNamespace(place.namespace, place, error) : undefined;
+    return isNotFound(error) ? missingNamespace(context.namespace, context, error) : undefined;
   }
 }
 
@@ -215,9 +217,9 @@ async function missingNamespace(name: string, { client }: ErrorContext, cause: E
     );
     if (meant !== undefined) advice = `Did you mean ${meant}?`;
   } catch {
-    // Who may not list namespaces gets the general advice.
+    // A user who cannot list namespaces gets the general advice.
   }
-  return refusal(`namespace "${name}" not found`, cause, exitCodes.refused, advice);
+  return cliError(`namespace "${name}" not found`, cause, exitCodes.refused, advice);
 }
 
 function invalid(error: StatusError): CliError {

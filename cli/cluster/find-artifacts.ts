@@ -4,15 +4,15 @@ import { type ArtifactEntry, artifactsOfRun, artifactsOfWorkflowRun } from "#sdk
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
+import type { ClusterContext } from "./context.ts";
 import { bareName } from "./object-name.ts";
-import type { Session } from "./session.ts";
 
 /**
- * The artifacts of a Run or, where there is no Run of that name, of a WorkflowRun.
+ * Returns the artifacts of the Run with this name or, if there is no such Run, of the WorkflowRun.
  *
  * @throws StatusError 404 about the Run when there is neither
  */
-export async function artifactsOf(text: string, { client, namespace }: Session): Promise<ArtifactEntry[]> {
+export async function artifactsOf(text: string, { client, namespace }: ClusterContext): Promise<ArtifactEntry[]> {
   const name = bareName(workflowRuns, bareName(runs, text));
   const ref = { name, namespace };
   try {
@@ -27,10 +27,10 @@ export async function artifactsOf(text: string, { client, namespace }: Session):
   }
 }
 
-/** How an artifact is named on the command line: with its job, where that is needed to tell it apart. */
+/** The name of an artifact on the command line. It includes the job for an artifact of a WorkflowRun. */
 export const longName = ({ name, job }: ArtifactEntry): string => (job === undefined ? name : `${job}/${name}`);
 
-/** The artifact of a name. @throws CliError when there is none, or several */
+/** Finds an artifact by name. @throws CliError unless exactly one artifact matches */
 export function pickArtifact(entries: readonly ArtifactEntry[], name: string, holder: string): ArtifactEntry {
   const found = entries.filter((entry) => entry.name === name || longName(entry) === name);
   const [first] = found;

@@ -6,36 +6,36 @@ import { cancelRun, waitForRun } from "#sdk/runs/runs.ts";
 import { printable } from "#sdk/text.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
+import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
+import { printError } from "./for-each-name.ts";
 import { onInterrupt } from "./interrupt.ts";
 import { ItemWriter } from "./item-writer.ts";
 import { adviceFor, endOf, exitCodeOf } from "./run-end.ts";
 import { isMissing, readLog } from "./run-logs.ts";
-import type { Session } from "./session.ts";
-import { tell } from "./several.ts";
 import { shellAdvice } from "./shell-advice.ts";
 
-/** Shows what a Run prints until it has ended. @returns what `krt run` exits with */
-export async function followRun(run: Run, session: Session): Promise<ExitCode> {
-  const { env } = session;
+/** Streams a Run's output until the Run finishes. @returns the exit code for `krt run` */
+export async function followRun(run: Run, cluster: ClusterContext): Promise<ExitCode> {
+  const { env } = cluster;
   const { name } = run.metadata;
   const leaving = new AbortController();
   const ending = {
     what: `Run ${name}`,
     verb: ["Cancel", "Cancelling"] as const,
-    end: () => cancelRun(name, undefined, session),
+    end: () => cancelRun(name, undefined, cluster),
   };
-  const stopAsking = onInterrupt(ending, session, leaving);
-  const output = showOutput(name, session, leaving.signal);
+  const stopAsking = onInterrupt(ending, cluster, leaving);
+  const output = showOutput(name, cluster, leaving.signal);
   try {
-    let told: string | undefined;
+    let lastReason: string | undefined;
     const onChange = ({ status }: Run) => {
       const why = status?.phase === "Pending" ? status.reason : undefined;
-      if (why !== undefined && why !== told)
+      if (why !== undefined && why !== lastReason)
         env.err.write(`Run ${name} is waiting: ${why}: ${printable(status?.message ?? "")}\n`);
-      told = why;
+      lastReason = why;
     };
-    const ended = await waitForRun(name, { onChange, signal: leaving.signal }, session);
+    const ended = await waitForRun(name, { onChange, signal: leaving.signal }, cluster);
     await output;
     if (ended === undefined) {
       env.err.write(
@@ -46,7 +46,7 @@ export async function followRun(run: Run, session: Session): Promise<ExitCode> {
     if (ended.status?.phase !== "Succeeded") {
       const known = ended.status?.reason === "ExitNonZero" ? undefined : adviceFor(ended.status?.reason);
       const advice = shellAdvice(ended) ?? known;
-      tell(env, new CliError(`Run ${name} ${endOf(ended)}`, advice === undefined ? {} : { advice }));
+      printError(env, new CliError(`Run ${name} ${endOf(ended)}`, advice === undefined ? {} : { advice }));
     }
     return exitCodeOf(ended);
   } catch (error) {
@@ -61,19 +61,19 @@ export async function followRun(run: Run, session: Session): Promise<ExitCode> {
   }
 }
 
-/** A log that cannot be read is told, but the Run is what counts. */
-async function showOutput(name: string, session: Session, signal: AbortSignal): Promise<void> {
+/** Reports a log that cannot be read but does not fail, because the Run's result decides the exit code. */
+async function showOutput(name: string, cluster: ClusterContext, signal: AbortSignal): Promise<void> {
   try {
     const options = { follow: true, cursor: fromStart };
-    using writer = new ItemWriter(session.env);
-    for await (const items of await readLog(name, options, session, signal)) {
+    using writer = new ItemWriter(cluster.env);
+    for await (const items of await readLog(name, options, cluster, signal)) {
       for (const item of items) writer.write(item);
     }
   } catch (thrown) {
     if (signal.aborted) return;
-    // Of a Run that was deleted the watch tells.
+    // The watch reports a deleted Run.
     if (isMissing(thrown)) return;
-    const error = await clusterError(thrown, session);
-    session.env.err.write(`krt: cannot show the output of Run ${name}: ${errorMessage(error)}\n`);
+    const error = await clusterError(thrown, cluster);
+    cluster.env.err.write(`krt: cannot show the output of Run ${name}: ${errorMessage(error)}\n`);
   }
 }

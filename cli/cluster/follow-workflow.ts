@@ -18,45 +18,45 @@ import { recordText } from "../progress/log-line.ts";
 import { PlainDisplay } from "../progress/plain.ts";
 import { tailLines, unquoted } from "../progress/tails.ts";
 import { lacksOf } from "../progress/waits.ts";
+import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
 import { type Ending, onInterrupt } from "./interrupt.ts";
 import { isMissing, readLog } from "./run-logs.ts";
-import type { Session } from "./session.ts";
 
 /**
- * Shows how a WorkflowRun goes on until it has ended: as a tree that is drawn in place on a terminal, as lines elsewhere.
+ * Shows the progress of a WorkflowRun until it finishes: as a live tree on a terminal, and as plain lines otherwise.
  *
- * @param output whether the output of its steps is shown, too
- * @param mayStop whether Ctrl-C asks about stopping it; otherwise it only ends the watching
- * @returns 0 when it succeeded, 1 when it failed, 130 when Ctrl-C has ended it or the watching
+ * @param output whether to also show the output of the steps
+ * @param mayStop whether Ctrl-C offers to stop the run; otherwise Ctrl-C only stops watching
+ * @returns 0 if the run succeeded, 1 if it failed, and 130 after Ctrl-C
  */
 export async function followWorkflowRun(
   name: string,
   output: boolean,
   mayStop: boolean,
-  session: Session,
+  cluster: ClusterContext,
 ): Promise<ExitCode> {
-  const { env, client, namespace } = session;
+  const { env, client, namespace } = cluster;
   const { clock, out } = env;
   const run = await client.of(workflowRuns).get({ name, namespace });
-  const order = await orderOf(run, session);
+  const order = await orderOf(run, cluster);
   const display = out.isTerminal ? new LiveDisplay(out, clock, () => order) : new PlainDisplay(out, clock);
-  // A tree has what it lacks already.
+  // The tree already shows what the run is waiting for.
   const onChange = ({ run, used }: WholeRun) =>
     display.update({ workflowRuns: [run], used, runs: [], waits: out.isTerminal ? [] : lacksOf(run) });
   const leaving = new AbortController();
   const { signal } = leaving;
   const forget = mayStop
-    ? onInterrupt(stopping(name, display, session), session, leaving)
+    ? onInterrupt(stopping(name, display, cluster), cluster, leaving)
     : leaveAt(env.interrupted, leaving);
   let whole: WholeRun | undefined;
   try {
     if (output) {
-      const { steps: begun } = stepRuns(run, await readFamily(run, session));
-      const show = (step: StepRun) => showStep(step, display, session, signal);
-      whole = await followSteps(run, { begun, show, onChange, signal }, session);
+      const { steps: begun } = stepRuns(run, await readFamily(run, cluster));
+      const show = (step: StepRun) => showStep(step, display, cluster, signal);
+      whole = await followSteps(run, { begun, show, onChange, signal }, cluster);
     } else {
-      whole = await watchWorkflowRun(run, { onChange, signal }, session);
+      whole = await watchWorkflowRun(run, { onChange, signal }, cluster);
       if (whole !== undefined) onChange(whole);
     }
   } catch (error) {
@@ -78,30 +78,30 @@ export async function followWorkflowRun(
   const lines = renderTree(ended, { now: clock.now(), color: out.color, used, ...height, ...(order && { order }) });
   out.write(`${out.isTerminal ? "" : "\n"}${lines.map((line) => `${line}\n`).join("")}`);
   if (ended.status?.phase === "Succeeded") return exitCodes.succeeded;
-  if (!env.interrupted.aborted) out.write((await failedOutput(ended, session)).map((line) => `${line}\n`).join(""));
+  if (!env.interrupted.aborted) out.write((await failedOutput(ended, cluster)).map((line) => `${line}\n`).join(""));
   return env.interrupted.aborted ? exitCodes.interrupted : exitCodes.failed;
 }
 
-/** Of so many steps that failed the last lines are shown; `krt logs --failed` has all. */
+/** The maximum number of failed steps whose last lines are shown. `krt logs --failed` shows all of them. */
 const maxFailed = 5;
 
-/** What the steps that failed printed last, as far as it can be read and the tree has not quoted it. */
-async function failedOutput(run: WorkflowRun, session: Session): Promise<string[]> {
-  const family = await readFamily(run, session);
+/** Returns the last lines of the failed steps. Skips logs that cannot be read and lines that the tree already quotes. */
+async function failedOutput(run: WorkflowRun, cluster: ClusterContext): Promise<string[]> {
+  const family = await readFamily(run, cluster);
   const failed = failedSteps([run, ...family.workflowRuns]);
   const steps = stepRuns(run, family).steps.filter(({ runName, earlier }) => failed.has(runName) && !earlier);
   const read = steps.slice(0, maxFailed).map(async ({ runName, path }) => {
-    const batches = await Array.fromAsync(await readLog(runName, { tailLines }, session, session.env.interrupted));
+    const batches = await Array.fromAsync(await readLog(runName, { tailLines }, cluster, cluster.env.interrupted));
     const lines = unquoted(batches.flat().map(textOf), failed.get(runName) ?? "");
     return lines.length === 0 ? [] : ["", `${path.join("/")} failed`, ...lines];
   });
   return (await Promise.all(read.map((reading) => reading.catch(() => [])))).flat();
 }
 
-const stopping = (name: string, display: Display, session: Session): Ending => ({
+const stopping = (name: string, display: Display, cluster: ClusterContext): Ending => ({
   what: `WorkflowRun ${name}`,
   verb: ["Stop", "Stopping"],
-  end: () => stopWorkflowRun(name, "Ctrl-C", session, { wait: false }),
+  end: () => stopWorkflowRun(name, "Ctrl-C", cluster, { wait: false }),
   asking: (begins) => display.hold(begins),
 });
 
@@ -112,10 +112,10 @@ function leaveAt(interrupted: AbortSignal, leaving: AbortController): () => void
   return () => interrupted.removeEventListener("abort", leave);
 }
 
-/** The order of the jobs as the graph has it; undefined where the templates cannot be read. */
+/** Returns the jobs in dependency order, or undefined if the Workflow cannot be read. */
 export async function orderOf(
   run: WorkflowRun,
-  { client, namespace }: Session,
+  { client, namespace }: ClusterContext,
 ): Promise<readonly string[] | undefined> {
   const { jobOrder } = await import("#workflows/plain/jobs.ts");
   const { jobs, workflowRef } = run.spec;
@@ -127,17 +127,17 @@ export async function orderOf(
   return found && jobOrder(found);
 }
 
-/** The output of a step from its beginning. */
-async function showStep(step: StepRun, display: Display, session: Session, signal: AbortSignal): Promise<void> {
+/** Shows a step's output from the beginning. */
+async function showStep(step: StepRun, display: Display, cluster: ClusterContext, signal: AbortSignal): Promise<void> {
   const { runName, path, earlier, unconfirmed } = step;
   const label = path.join("/");
   try {
-    for await (const items of await readLog(runName, { follow: !earlier, cursor: fromStart }, session, signal)) {
+    for await (const items of await readLog(runName, { follow: !earlier, cursor: fromStart }, cluster, signal)) {
       for (const item of items) display.log({ label, stream: item.stream, text: textOf(item) });
     }
   } catch (thrown) {
     if (signal.aborted || (unconfirmed && isMissing(thrown))) return;
-    const error = await clusterError(thrown, session);
+    const error = await clusterError(thrown, cluster);
     display.note(`Cannot show the output of ${label}: ${errorMessage(error)}`);
   }
 }

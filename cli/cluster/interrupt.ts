@@ -1,27 +1,28 @@
 import { errorMessage } from "#api/error-message.ts";
 import { wasAbortedBy } from "../aborted.ts";
+import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
-import type { Session } from "./session.ts";
 
-/** What a person may want of something that runs, and that is watched. */
+/** A Run or WorkflowRun that the user is watching and can stop with Ctrl-C. */
 export interface Ending {
   /** For example `Run hello`. */
   readonly what: string;
-  /** The word for ending it, and the same while it happens: `Cancel`, `Cancelling`. */
+  /** The verb for the prompt and for the progress message: `Cancel`, `Cancelling`. */
   readonly verb: readonly [ask: string, doing: string];
   readonly end: () => Promise<unknown>;
-  /** Called before a person is asked, and afterwards: nothing else may write on the terminal meanwhile. */
+  /** Called before and after the prompt, so that nothing else writes to the terminal during it. */
   readonly asking?: (begins: boolean) => void;
 }
 
 /**
- * At Ctrl-C a person is asked once; where nobody can be asked, and at a second Ctrl-C, the thing is ended. Another one leaves.
+ * Handles Ctrl-C. The first one prompts the user. The second one stops the run, as does the first if there is no terminal. One more
+ * Ctrl-C exits without waiting.
  *
- * @param leaving aborted when the watching is to end without waiting any longer
- * @returns what forgets all this
+ * @param leaving aborted when the command should stop watching immediately
+ * @returns a function that removes the handlers
  */
-export function onInterrupt(ending: Ending, session: Session, leaving: AbortController): () => void {
-  const { env } = session;
+export function onInterrupt(ending: Ending, cluster: ClusterContext, leaving: AbortController): () => void {
+  const { env } = cluster;
   const { what, verb, asking = () => {} } = ending;
   const answered = new AbortController();
   let ended = false;
@@ -33,7 +34,7 @@ export function onInterrupt(ending: Ending, session: Session, leaving: AbortCont
     try {
       await ending.end();
     } catch (thrown) {
-      const error = await clusterError(thrown, session);
+      const error = await clusterError(thrown, cluster);
       const why = errorMessage(error);
       env.err.write(`krt: could not ${verb[0].toLowerCase()} ${what}: ${why}\n`);
       leaving.abort();

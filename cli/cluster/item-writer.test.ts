@@ -26,7 +26,7 @@ const item = (message: string, more: Partial<LogItem> = {}): LogItem => ({
   ...more,
 });
 
-test("lines that come together are one write, and none waits for the next", async () => {
+test("lines that arrive together are written together, without waiting for later lines", async () => {
   const { writes, clock, writer } = start();
   writer.write(item("one"));
   writer.write(item("two"));
@@ -35,7 +35,7 @@ test("lines that come together are one write, and none waits for the next", asyn
   expect(writes).toEqual([["out", "one\ntwo\n"]]);
 });
 
-test("the order over both streams stays, words of the platform and bytes that are no text included", () => {
+test("order is preserved across both streams, including system messages and binary output", () => {
   const { writes, writer } = start();
   writer.write(item("a", { partial: true }));
   writer.write(item("b", { stream: "stderr" }));
@@ -51,7 +51,7 @@ test("the order over both streams stays, words of the platform and bytes that ar
   ]);
 });
 
-test("much is written before all of it is there", () => {
+test("a large output is written before all of it has arrived", () => {
   const { writes, writer } = start();
   for (let n = 0; n < 100; n++) writer.write(item("x".repeat(1000)));
   expect(writes).toHaveLength(1);
@@ -59,7 +59,7 @@ test("much is written before all of it is there", () => {
   expect(writes.map(([, text]) => text).join("")).toBe(`${"x".repeat(1000)}\n`.repeat(100));
 });
 
-test("with times each line begins with its own", () => {
+test("with timestamps, each line starts with its own time", () => {
   const { writes, writer } = start(true);
   writer.write(item("one", { time: "T1" }));
   writer.write(item("/w==", { time: "T2", encoding: "base64" }));

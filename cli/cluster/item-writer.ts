@@ -3,12 +3,12 @@ import type { LogItem } from "#sdk/logs/logs.ts";
 import { printable } from "#sdk/text.ts";
 import type { Environment, Output } from "../environment.ts";
 
-/** Characters after which a piece is written at once. */
+/** The buffer is flushed immediately when it reaches this many characters. */
 const enough = 64 * 1024;
 
 /**
- * Writes what a Run wrote where it wrote it, byte for byte; words of the platform go to standard error. Lines that come together go
- * out together, in their order over both streams: a write for each would take most of the time.
+ * Writes a Run's output unchanged to the stream that it came from. System messages go to standard error. Lines that arrive together
+ * are batched, in order across both streams, because one write per line would dominate the run time.
  */
 export class ItemWriter implements Disposable {
   readonly #env: Pick<Environment, "out" | "err" | "clock">;
@@ -36,7 +36,7 @@ export class ItemWriter implements Disposable {
     }
   }
 
-  /** Writes what waits. */
+  /** Writes the buffered text. */
   flush(): void {
     this.#cancelFlush?.();
     this.#cancelFlush = undefined;

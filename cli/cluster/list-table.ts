@@ -2,7 +2,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { type ListOptions, pathOf, type ResourceType } from "#kube/resource.ts";
 import { isGone, type Transport } from "#kube/transport.ts";
 
-/** Answer to a list that is asked for as a table: the server fills the cells, and objects do not travel. */
+/** One page of a list in table format. The server computes the cells, so the full objects are not transferred. */
 interface TablePage {
   readonly metadata: { readonly continue?: string };
   readonly columnDefinitions: readonly { readonly name: string; readonly priority: number }[] | null;
@@ -22,17 +22,17 @@ export interface TableOptions extends Pick<ListOptions, "namespace" | "labelSele
   readonly wide: boolean;
 }
 
-/** Tables end with the newest, where the eye is. Times of creation have one form, and compare as texts. */
+/** Sorts the newest row last, next to the prompt. Creation timestamps have a fixed format, so they compare as strings. */
 export const byAge = (a = "", b = ""): number => Number(a > b) - Number(a < b);
 
 const accept = "application/json;as=Table;v=v1;g=meta.k8s.io";
 
-/** Rows in one answer: few round trips, and answers that the server makes in a moment. */
+/** Rows per page. This keeps both the number of round trips and the time per request low. */
 const pageSize = 2500;
 
 /**
- * A list as the table that kubectl shows, with a first column for the namespace when none is given. When the snapshot of the list
- * expires between two pages it starts again; the third time the error is thrown.
+ * Lists objects as the table that kubectl shows. Adds a namespace column when listing all namespaces. Restarts if the list's snapshot
+ * expires between pages, and throws on the third expiry.
  */
 export async function listTable(
   transport: Transport,
@@ -78,8 +78,8 @@ async function readPages(
       const shown = columns
         .map((at) => cells[at])
         .map((cell) => (cell === null || cell === undefined ? "" : String(cell)));
-      const { creationTimestamp: created = "", namespace: place = "" } = object?.metadata ?? {};
-      rows.push({ created, cells: namespace === undefined ? [place, ...shown] : shown });
+      const { creationTimestamp: created = "", namespace: rowNamespace = "" } = object?.metadata ?? {};
+      rows.push({ created, cells: namespace === undefined ? [rowNamespace, ...shown] : shown });
     }
     token = page.metadata.continue || undefined;
     if (token !== undefined) continue;

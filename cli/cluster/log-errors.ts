@@ -2,20 +2,20 @@ import { causeIn } from "#api/causes.ts";
 import { StatusError } from "#kube/transport.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
-import type { Session } from "./session.ts";
+import type { ClusterContext } from "./context.ts";
 
 const apiService = "v1alpha1.logs.kruntimes.io";
 
-/** How an API server words that nobody serves a path. */
+/** Matches an API server's message for a path that nothing serves. */
 const unserved = /could not find the requested resource|page not found/;
 
 /**
- * The log of a Run was on a Pod that is not there any more.
+ * The log of a Run was on a Pod that has been deleted.
  *
- * What to do: nothing brings it back.
+ * The log cannot be recovered, so do not retry.
  */
 export class LogGoneError extends CliError {
-  /** In words. */
+  /** The Pod as it appears in messages: `Pod NAME`, or `its Pod` if the name is unknown. */
   readonly pod: string;
 
   constructor(run: string, pod: string, namespace: string, cause: Error) {
@@ -29,18 +29,17 @@ export class LogGoneError extends CliError {
 }
 
 /**
- * What a failure of the log API means for who wants to read, and what to look at next; anything that is not special about logs stays
- * what it is.
+ * Converts a failure of the log API into a message with advice. Returns errors that are not specific to logs unchanged.
  */
-export function logError(error: unknown, run: string, { namespace }: Pick<Session, "namespace">): unknown {
+export function logError(error: unknown, run: string, { namespace }: Pick<ClusterContext, "namespace">): unknown {
   if (!(error instanceof StatusError)) return error;
-  const refuse = (message: string, exitCode: ExitCode, advice: string) =>
+  const cliError = (message: string, exitCode: ExitCode, advice: string) =>
     new CliError(message, { cause: error, exitCode, advice });
   const { code, message } = error;
   const { details } = error.status;
   const [pod, why] = [causeIn(details, "PodLogUnreadable"), causeIn(details, "NodeAnswer")];
   if (pod !== undefined) {
-    return refuse(
+    return cliError(
       `cannot read the log of Run ${run} from the node of Pod ${pod}: ${why}`,
       exitCodes.platform,
       `Check the Pod and its node with \`kubectl get pod ${pod} -n ${namespace} -o wide\` and \`kubectl get nodes\`. You can read the log again when both are available.`,
@@ -51,31 +50,31 @@ export function logError(error: unknown, run: string, { namespace }: Pick<Sessio
     return new LogGoneError(run, podName === undefined ? "its Pod" : `Pod ${podName}`, namespace, error);
   }
   if (code === 410) {
-    return refuse(
+    return cliError(
       `the node has already deleted the next part of the log of Run ${run}`,
       exitCodes.refused,
       `To see the remaining log and the number of missing records, run \`krt logs ${run} -n ${namespace}\`.`,
     );
   }
   if (code === 429) {
-    return refuse(
+    return cliError(
       `the log service has reached its limit of concurrent readers: ${message}`,
       exitCodes.platform,
       "Try again in a moment. To allow more readers, increase the Helm value runExtensionAPI.replicas.",
     );
   }
   if (code === 503) {
-    return refuse(
+    return cliError(
       `the cluster's log service is unavailable: ${message}`,
       exitCodes.platform,
       `To find the cause, run \`kubectl get apiservice ${apiService}\`. To list the service's Pods, run \`kubectl get pods -A -l app.kubernetes.io/component=run-extension-api\`.`,
     );
   }
   if (causeIn(details, "RunDeleted") !== undefined) {
-    return refuse(message, exitCodes.refused, "The log of a deleted Run is not available.");
+    return cliError(message, exitCodes.refused, "The log of a deleted Run is not available.");
   }
   if (code === 404 && unserved.test(message)) {
-    return refuse(
+    return cliError(
       "the cluster has no log API",
       exitCodes.refused,
       `Check that kruntimes is installed with runExtensionAPI.enabled=true (\`kubectl get apiservice ${apiService}\`), or select another cluster with --context.`,

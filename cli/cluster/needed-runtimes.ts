@@ -4,21 +4,21 @@ import { writtenRuntime } from "#workflows/runtime-name.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { CliError } from "../errors.ts";
 import { entries, member } from "../manifests/members.ts";
+import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
-import type { Session } from "./session.ts";
 
-/** A Runtime that a job is going to wait for. */
+/** A Runtime that a job requires. */
 export interface Need {
-  /** The job, and before it the jobs that lead to it: `call/build`. */
+  /** The path to the job, including the jobs that call it: `call/build`. */
   readonly job: string;
   readonly runtime: string;
 }
 
 /**
- * The Runtimes of the jobs that run for certain: those without a condition, on a Runtime that no expression chooses.
+ * Returns the Runtimes of the jobs that are certain to run. Skips conditional jobs and Runtimes that an expression selects.
  *
- * @param jobs as a file has them, which nobody may have checked
- * @param jobsOf the jobs of a Workflow; undefined where it cannot be read
+ * @param jobs the jobs from a file, which may not have been validated
+ * @param jobsOf returns the jobs of a Workflow, or undefined if it cannot be read
  */
 export async function neededRuntimes(
   jobs: unknown,
@@ -37,7 +37,7 @@ export async function neededRuntimes(
   return needs;
 }
 
-/** A job with a condition may be skipped, and what needs it with it. */
+/** A conditional job may be skipped, and so may the jobs that depend on it. */
 function certain(jobs: readonly [string, unknown][]): [string, unknown][] {
   const found = new Map<string, unknown>();
   const isReady = ([id, job]: [string, unknown]) => {
@@ -51,20 +51,20 @@ function certain(jobs: readonly [string, unknown][]): [string, unknown][] {
 }
 
 /**
- * @param known Runtimes that need not be looked for
- * @param of what the jobs belong to, where that goes without saying not: ` of Workflow ci`
- * @throws CliError naming the Runtimes that are not there, and the jobs that would wait for them
+ * @param known Runtimes that do not need to be checked
+ * @param of the owner of the jobs, if the message needs it: ` of Workflow ci`
+ * @throws CliError that names the missing Runtimes and the jobs that require them
  */
 export async function requireRuntimes(
   needs: readonly Need[],
   known: ReadonlySet<string>,
-  session: Session,
+  cluster: ClusterContext,
   of = "",
 ): Promise<void> {
   const names = [...new Set(needs.map(({ runtime }) => runtime))].filter((name) => !known.has(name));
   const checks = names.map(async (name) => {
-    const error: unknown = await requireRuntime(name, session).catch((thrown: unknown) =>
-      clusterError(thrown, session),
+    const error: unknown = await requireRuntime(name, cluster).catch((thrown: unknown) =>
+      clusterError(thrown, cluster),
     );
     if (error === undefined) return [];
     if (!(error instanceof CliError)) throw error;

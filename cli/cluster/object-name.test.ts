@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { bareName, kindCalled } from "./object-name.ts";
 
-test("a name may have its kind before it, as kubectl and -o name write it", () => {
+test("a name can have a kind prefix, as in kubectl and -o name", () => {
   for (const text of ["a", "run/a", "runs/a", "rn/a", "Run/a", "run.kruntimes.io/a", "runs.kruntimes.io/a"]) {
     expect(bareName(runs, text)).toBe("a");
   }
@@ -10,11 +10,11 @@ test("a name may have its kind before it, as kubectl and -o name write it", () =
   expect(bareName(runtimes, "rt/a")).toBe("a");
 });
 
-test("what names another kind, or nothing, stays as it is", () => {
+test("a reference to another kind, or without a name, is unchanged", () => {
   for (const text of ["wfr/a", "pod/a", "run/", "/a", "a/b/c"]) expect(bareName(runs, text)).toBe(text);
 });
 
-test("a word that is a kind is known", () => {
+test("kinds are recognized by their kubectl names", () => {
   expect(kindCalled("runs")).toBe("Run");
   expect(kindCalled("wfr")).toBe("WorkflowRun");
   expect(kindCalled("Workflows")).toBe("Workflow");

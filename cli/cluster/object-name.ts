@@ -2,7 +2,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
 
-/** Kinds that commands are about, with their short names. */
+/** The kinds that commands accept, with their short names. */
 const called: readonly (readonly [resource: ResourceType<KubeObject>, short: string])[] = [
   [runs, "rn"],
   [runtimes, "rt"],
@@ -12,7 +12,7 @@ const called: readonly (readonly [resource: ResourceType<KubeObject>, short: str
   [workflowActions, "wfa"],
 ];
 
-/** The kind that a word means to kubectl: `runs`, `wfr`, `run.kruntimes.io`. */
+/** Returns the kind for a kubectl resource name such as `runs`, `wfr` or `run.kruntimes.io`. */
 export const kindCalled = (word: string): string | undefined => resourceCalled(word)?.kind;
 
 export function resourceCalled(word: string): ResourceType<KubeObject> | undefined {
@@ -24,7 +24,7 @@ export function resourceCalled(word: string): ResourceType<KubeObject> | undefin
   return found?.[0];
 }
 
-/** The name in `run/NAME` or, as `-o name` writes it, `run.kruntimes.io/NAME`; what names another kind stays as it is. */
+/** Strips the kind from `run/NAME` or `run.kruntimes.io/NAME`. Returns a reference to another kind unchanged. */
 export function bareName({ kind }: Pick<ResourceType<KubeObject>, "kind">, text: string): string {
   const [word = "", name = "", ...more] = text.split("/");
   return name !== "" && more.length === 0 && kindCalled(word) === kind ? name : text;

@@ -1,6 +1,6 @@
 import { type Command, Option } from "commander";
 
-/** How a command finds its cluster: the flags of kubectl. */
+/** The kubectl flags that select a cluster and a namespace. */
 export interface ClusterFlags {
   readonly kubeconfig?: string;
   readonly context?: string;

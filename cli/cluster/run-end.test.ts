@@ -25,7 +25,7 @@ test.each(Object.entries(cases))("%s", (_, [status, code, end]) => {
   expect(endOf(aRun("x", status))).toBe(end);
 });
 
-test("advice is for reasons of the registry only", () => {
+test("only known reasons have advice", () => {
   expect(adviceFor("NoReadyPods")).toMatch(/^Look at /);
   expect(adviceFor("toString")).toBeUndefined();
   expect(adviceFor(undefined)).toBeUndefined();

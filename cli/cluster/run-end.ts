@@ -3,7 +3,7 @@ import { type Reason, reasons } from "#api/reasons.ts";
 import { hasEnded } from "#sdk/runs/runs.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 
-/** The exit code of `krt run`: that of the program where it has one, else one that says what happened. */
+/** The exit code for `krt run`: the program's exit code if it has one, and otherwise a code for the outcome. */
 export function exitCodeOf({ status }: Run): ExitCode {
   switch (status?.phase) {
     case "Succeeded":
@@ -17,13 +17,13 @@ export function exitCodeOf({ status }: Run): ExitCode {
   }
 }
 
-/** `ended as Failed: ExitNonZero: exit code 7`; what came after a success needs no words. */
+/** Describes the result, e.g. `ended as Failed: ExitNonZero: exit code 7`. Omits the reason for a success. */
 export function endOf({ status }: Run): string {
   const why = [status?.reason, status?.message?.split("\n")[0]].filter(Boolean).join(": ");
   return `ended as ${status?.phase}${status?.phase === "Succeeded" || why === "" ? "" : `: ${why}`}`;
 }
 
-/** How an attempt fails before there is a program that could print. */
+/** The reasons for which an attempt fails before its program starts. */
 const beforeProgram: readonly (string | undefined)[] = [
   "SourceFailed",
   "ArtifactInputFailed",
@@ -32,8 +32,8 @@ const beforeProgram: readonly (string | undefined)[] = [
   "StartFailed",
 ] satisfies readonly Reason[];
 
-/** Why a Run has printed nothing: `has not begun: NoReadyPods: ...`; undefined for one whose program has begun. */
-export function notBegun(run: Run): string | undefined {
+/** Explains why a Run has no output, e.g. `has not started: NoReadyPods: ...`. Returns undefined if its program has started. */
+export function whyNotStarted(run: Run): string | undefined {
   const { phase = "Pending", reason, message, startTime, attempt = 0 } = run.status ?? {};
   if (hasEnded(run) && beforeProgram.includes(reason)) return `failed before its program started: it ${endOf(run)}`;
   if (startTime !== undefined || attempt > 1) return undefined;
@@ -41,7 +41,7 @@ export function notBegun(run: Run): string | undefined {
   return `has not started: ${[reason ?? phase, message?.split("\n")[0]].filter(Boolean).join(": ")}`;
 }
 
-/** What to do about a reason; undefined when the registry does not know it. */
+/** Returns the advice for a reason, or undefined for an unknown reason. */
 export function adviceFor(reason: string | undefined): string | undefined {
   return reason !== undefined && Object.hasOwn(reasons, reason)
     ? reasons[reason as keyof typeof reasons].advice

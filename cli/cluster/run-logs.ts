@@ -1,20 +1,20 @@
 import { isNotFound } from "#kube/transport.ts";
 import { createLogs, type LogItem, type RunLogOptions } from "#sdk/logs/logs.ts";
 import { CliError } from "../errors.ts";
+import type { ClusterContext } from "./context.ts";
 import { logError } from "./log-errors.ts";
-import type { Session } from "./session.ts";
 
 type Batches = AsyncIterable<readonly LogItem[]>;
 
 /**
  * The records of a Run's log, oldest first, in batches.
  *
- * @throws CliError for what is special about logs; the other failures are those of every call
+ * @throws CliError for failures that are specific to logs; other failures are thrown unchanged
  */
 export async function readLog(
   name: string,
   options: RunLogOptions,
-  { client, namespace, env }: Session,
+  { client, namespace, env }: ClusterContext,
   signal?: AbortSignal,
 ): Promise<Batches> {
   const onTrouble = ({ message }: Error) =>
@@ -22,21 +22,21 @@ export async function readLog(
       `krt: the log stream of Run ${name} was interrupted: ${message}; reconnecting to resume from the same position\n`,
     );
   const logs = createLogs({ transport: client.transport, clock: env.clock, random: env.random, onTrouble });
-  const told = (error: unknown) => logError(error, name, { namespace });
+  const toCliError = (error: unknown) => logError(error, name, { namespace });
   const batches = await logs
     .getLogs(namespace, name, options)
     .batches(signal, "last")
     .catch((error: unknown) => {
-      throw told(error);
+      throw toCliError(error);
     });
-  return explained(batches, told);
+  return explained(batches, toCliError);
 }
 
-async function* explained(batches: Batches, told: (error: unknown) => unknown): Batches {
+async function* explained(batches: Batches, toCliError: (error: unknown) => unknown): Batches {
   try {
     yield* batches;
   } catch (error) {
-    throw told(error);
+    throw toCliError(error);
   }
 }
 

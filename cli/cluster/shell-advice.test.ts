@@ -7,12 +7,12 @@ const failed = (args: string[]) => {
   return shellAdvice({ ...run, spec: { runtime: "bash", mode: { task: { args } } } });
 };
 
-test("a line for a shell that was taken for a program is shown with its shell", () => {
+test("a shell command line that was passed as a program gets advice to use bash -c", () => {
   expect(failed(["a | b"])).toContain("bash -c 'a | b' after");
   expect(failed(["echo 'hi'"])).toContain(String.raw`bash -c 'echo '\''hi'\'''`);
 });
 
-test("a program that is not there needs no shell", () => {
+test("a missing program gets no shell advice", () => {
   expect(failed(["nosuch"])).toBeUndefined();
   expect(failed(["nosuch", "a | b"])).toBeUndefined();
 });

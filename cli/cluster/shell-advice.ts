@@ -1,9 +1,9 @@
 import type { Run } from "#api/kinds/run.ts";
 
-/** What only a shell understands. */
+/** Characters that indicate shell syntax. */
 const forShell = /[\s|&;<>$*`]/;
 
-/** What to do when a line for a shell was given as the name of a program: `krt run -- 'a | b'`. */
+/** Returns advice if a shell command line was passed as the name of a program: `krt run -- 'a | b'`. */
 export function shellAdvice({ spec, status }: Run): string | undefined {
   const { source, mode } = spec;
   const [program = "", ...others] = mode?.task?.args ?? [];

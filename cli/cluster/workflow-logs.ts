@@ -11,21 +11,21 @@ import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { recordText, separator, terminalText } from "../progress/log-line.ts";
+import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
 import { orderOf } from "./follow-workflow.ts";
+import { printError } from "./for-each-name.ts";
 import { LogGoneError } from "./log-errors.ts";
 import { isMissing, readLog } from "./run-logs.ts";
-import type { Session } from "./session.ts";
-import { tell } from "./several.ts";
 
-/** Labels take turns in these, so that steps that print at the same time are told apart. */
+/** Labels cycle through these colors, to distinguish steps that print at the same time. */
 const colors: readonly Paint[] = ["cyan", "yellow", "green", "magenta", "blue"];
 
 /**
- * Shows what the steps of a WorkflowRun printed, each line with its job and step before it: one after the other in the order of the
- * jobs and their attempts or, while it is followed, as they print, in each job after what its earlier attempts have printed.
+ * Shows the output of a WorkflowRun's steps, and prefixes each line with its job and step. Steps appear in job and attempt order.
+ * When following, lines appear as they are printed, after the output of the job's earlier attempts.
  *
- * @param options where `attempt` is that of the jobs
+ * @param options log options, in which `attempt` selects the job attempt
  * @returns 1 when the output of a step cannot be shown
  */
 export async function showWorkflowLogs(
@@ -36,11 +36,11 @@ export async function showWorkflowLogs(
     job,
     failed,
   }: { readonly timestamps: boolean; readonly job?: string | undefined; readonly failed?: true | undefined },
-  session: Session,
+  cluster: ClusterContext,
 ): Promise<ExitCode> {
-  const { client, namespace } = session;
+  const { client, namespace } = cluster;
   const run = await client.of(workflowRuns).get({ name, namespace });
-  // What has ended is shown in order, like any other.
+  // A finished run is shown in order, even with --follow.
   const follow = options.follow === true && !hasEnded(run.status?.phase);
   const ids = Object.keys(run.status?.jobs ?? {});
   if (job !== undefined && ids.length > 0 && !ids.includes(job)) {
@@ -48,17 +48,17 @@ export async function showWorkflowLogs(
       advice: suggestion(job, ids) ?? `Available jobs: ${ids.filter((id) => !id.includes(".")).join(", ")}.`,
     });
   }
-  const begun = await readSteps(run, session);
+  const begun = await readSteps(run, cluster);
   const isWanted = (step: StepRun) =>
     (job === undefined || `${step.job}.`.startsWith(`${job}.`)) &&
     (!failed || (!step.earlier && begun.failed.has(step.runName)));
-  if (failed && !begun.steps.some(isWanted)) session.env.err.write("krt: no failed steps found\n");
-  const printer = new Printer({ ...options, follow }, { timestamps, isWanted }, session);
-  if (attempt === undefined) tellMissing(begun, session);
+  if (failed && !begun.steps.some(isWanted)) cluster.env.err.write("krt: no failed steps found\n");
+  const printer = new Printer({ ...options, follow }, { timestamps, isWanted }, cluster);
+  if (attempt === undefined) reportMissing(begun, cluster);
   const steps = ofAttempt(begun.steps, attempt);
-  if (follow) await showAsTheyBegin(run, steps, attempt, printer, session);
+  if (follow) await showAsTheyBegin(run, steps, attempt, printer, cluster);
   else for (const step of steps) await printer.show(step);
-  printer.tellGone();
+  printer.reportDeleted();
   return printer.code;
 }
 
@@ -66,24 +66,24 @@ const ofAttempt = (steps: readonly StepRun[], attempt: number | undefined): read
   attempt === undefined ? steps : steps.filter((step) => step.attempt === attempt);
 
 interface Steps extends StepRuns {
-  /** Kinds that the caller may not list, so that more may be there. */
+  /** The kinds that the caller cannot list. Some steps may be missing as a result. */
   readonly hidden: readonly string[];
   readonly failed: ReturnType<typeof failedSteps>;
 }
 
-async function readSteps(run: WorkflowRun, session: Session): Promise<Steps> {
-  const [order, family] = await Promise.all([orderOf(run, session), readFamily(run, session)]);
+async function readSteps(run: WorkflowRun, cluster: ClusterContext): Promise<Steps> {
+  const [order, family] = await Promise.all([orderOf(run, cluster), readFamily(run, cluster)]);
   return { ...stepRuns(run, family, order), hidden: family.hidden, failed: failedSteps([run, ...family.workflowRuns]) };
 }
 
-/** What is not shown for want of the right to list a kind. */
+/** What is missing when the user does not have permission to list a kind. */
 const unseen: Readonly<Record<string, string>> = {
   runs: "the output of earlier attempts",
   workflowruns: "the output of called Workflows",
 };
 
-/** Who may not list a kind may not be told that something of it is gone. */
-function tellMissing({ gone, hidden }: Steps, { env, namespace }: Session): void {
+/** Reports missing output. Without permission to list a kind, krt cannot know whether its objects were deleted. */
+function reportMissing({ gone, hidden }: Steps, { env, namespace }: ClusterContext): void {
   for (const plural of hidden) {
     env.err.write(
       `krt: you do not have permission to list ${plural} in namespace ${namespace}, so ${unseen[plural]} is not shown\n`,
@@ -98,12 +98,12 @@ async function showAsTheyBegin(
   begun: readonly StepRun[],
   attempt: number | undefined,
   printer: Printer,
-  session: Session,
+  cluster: ClusterContext,
 ): Promise<void> {
   const show = (step: StepRun) => printer.show(step);
-  const options = { begun, show, attempt, onCaughtUp: () => printer.tellGone(), signal: session.env.interrupted };
+  const options = { begun, show, attempt, onCaughtUp: () => printer.reportDeleted(), signal: cluster.env.interrupted };
   try {
-    await followSteps(run, options, session);
+    await followSteps(run, options, cluster);
   } catch (error) {
     if (!(error instanceof DeletedError)) throw error;
     throw new CliError(error.message, {
@@ -118,62 +118,62 @@ interface Shows {
   isWanted(step: StepRun): boolean;
 }
 
-/** Writes lines of several logs without mixing them up within a line. */
+/** Writes several logs without interleaving them within a line. */
 class Printer {
   code: ExitCode = exitCodes.succeeded;
   readonly #options: RunLogOptions;
   readonly #shows: Shows;
-  readonly #session: Session;
+  readonly #cluster: ClusterContext;
   readonly #gone: { readonly label: string; readonly pod: string }[] = [];
   #shown = 0;
 
-  constructor(options: RunLogOptions, shows: Shows, session: Session) {
+  constructor(options: RunLogOptions, shows: Shows, cluster: ClusterContext) {
     this.#options = options;
     this.#shows = shows;
-    this.#session = session;
+    this.#cluster = cluster;
   }
 
   async show(step: StepRun): Promise<void> {
     if (!this.#shows.isWanted(step)) return;
     const { runName, path, earlier } = step;
-    const { env } = this.#session;
+    const { env } = this.#cluster;
     const label = path.join("/");
-    // What has ended has no more to come.
+    // An earlier attempt has finished, so there is nothing to follow.
     const options = earlier ? { ...this.#options, follow: false } : this.#options;
     const color = colors[this.#shown++ % colors.length] ?? "cyan";
     try {
-      for await (const items of await readLog(runName, options, this.#session, env.interrupted)) {
+      for await (const items of await readLog(runName, options, this.#cluster, env.interrupted)) {
         if (env.interrupted.aborted) return;
         for (const item of items) this.#write(item, label, color);
       }
     } catch (thrown) {
       if (env.interrupted.aborted) return;
       if (step.unconfirmed && isMissing(thrown)) return;
-      const error = await clusterError(thrown, this.#session);
+      const error = await clusterError(thrown, this.#cluster);
       if (!(error instanceof CliError)) throw error;
       this.code = exitCodes.failed;
       if (error instanceof LogGoneError && !options.follow) {
         this.#gone.push({ label, pod: error.pod });
         return;
       }
-      tell(env, new CliError(`cannot show the output of ${label}: ${error.message}`));
+      printError(env, new CliError(`cannot show the output of ${label}: ${error.message}`));
     }
   }
 
-  /** Tells in one line of the logs that are gone with their Pods. */
-  tellGone(): void {
+  /** Reports, in one line, the logs that were deleted with their Pods. */
+  reportDeleted(): void {
     const gone = this.#gone.splice(0);
     if (gone.length === 0) return;
     const [labels, pods] = [new Set(gone.map(({ label }) => label)), new Set(gone.map(({ pod }) => pod))];
     const message = `the output of ${[...labels].join(", ")} was deleted with ${[...pods].join(", ")} and cannot be recovered`;
-    tell(
-      this.#session.env,
+    printError(
+      this.#cluster.env,
       new CliError(message, { advice: "To keep output after a Pod is deleted, save it as an artifact." }),
     );
   }
 
   #write(item: LogItem, label: string, color: Paint): void {
-    const { out, err } = this.#session.env;
+    const { out, err } = this.#cluster.env;
     const output = item.stream === "stdout" ? out : err;
     const before = `${label}${separator(item.stream)}`;
     const time = this.#shows.timestamps ? `${item.time} ` : "";

@@ -1,9 +1,9 @@
 import { createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { isLocalName } from "#sdk/artifacts/local-names.ts";
 import { size } from "#sdk/text.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { artifactsOf, longName, pickArtifact } from "../cluster/find-artifacts.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster, type Session } from "../cluster/session.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { writeAs } from "../output/for-people.ts";
@@ -30,7 +30,7 @@ export const addArtifact: AddCommand = (parent, env, end) => {
     .argument("<NAME>", "name of a Run or a WorkflowRun")
     .option("-o, --output <format>", "output format: json or name (default: a table)")
     .action(async (name: string, flags: ListFlags) => {
-      end(await inCluster(flags, env, (session) => listArtifacts(name, flags.output, session)));
+      end(await inCluster(flags, env, (cluster) => listArtifacts(name, flags.output, cluster)));
     });
   withExamples(withClusterOptions(list), env, "artifact list", [
     ["List the artifacts of a WorkflowRun", "artifact list ci-x7k2p"],
@@ -46,19 +46,19 @@ export const addArtifact: AddCommand = (parent, env, end) => {
     .option("--to <file>", "destination file (default: the artifact's name, with .tar.gz appended for a directory)")
     .option("--overwrite", "replace the file if it already exists")
     .action(async (name: string, artifactName: string, flags: DownloadFlags) => {
-      end(await inCluster(flags, env, (session) => downloadArtifact(name, artifactName, flags, session)));
+      end(await inCluster(flags, env, (cluster) => downloadArtifact(name, artifactName, flags, cluster)));
     });
   withExamples(withClusterOptions(download), env, "artifact download", [
     ["Download an artifact to a specific file", "artifact download ci-x7k2p build/dist.tgz --to /tmp/dist.tgz"],
   ]);
 };
 
-async function listArtifacts(name: string, format: string | undefined, session: Session): Promise<ExitCode> {
-  const { out, err } = session.env;
+async function listArtifacts(name: string, format: string | undefined, cluster: ClusterContext): Promise<ExitCode> {
+  const { out, err } = cluster.env;
   if (format !== undefined && format !== "json" && format !== "name") {
     throw new CliError(`unsupported output format "${format}" for artifacts`, { advice: "Use -o json or -o name." });
   }
-  const entries = await artifactsOf(name, session);
+  const entries = await artifactsOf(name, cluster);
   if (format === "json")
     writeAs(
       format,
@@ -86,10 +86,10 @@ async function downloadArtifact(
   name: string,
   artifact: string,
   flags: DownloadFlags,
-  session: Session,
+  cluster: ClusterContext,
 ): Promise<ExitCode> {
-  const { env, client } = session;
-  const entry = pickArtifact(await artifactsOf(name, session), artifact, name);
+  const { env, client } = cluster;
+  const entry = pickArtifact(await artifactsOf(name, cluster), artifact, name);
   const path =
     flags.to ?? `${entry.name}${entry.ref.type === "Directory" && !/\.t(ar\.)?gz$/.test(entry.name) ? ".tar.gz" : ""}`;
   if (flags.to === undefined && !isLocalName(path)) {
@@ -116,7 +116,7 @@ async function downloadArtifact(
   return exitCodes.succeeded;
 }
 
-/** Errors of the download that say themselves what to do, and those of the file system. */
+/** Converts download errors and file system errors into CliErrors. */
 function readable(error: unknown, path: string): unknown {
   if (!(error instanceof Error)) return error;
   if (error.name === "ArtifactNotReadableError")

@@ -1,9 +1,9 @@
 import { runs } from "#api/resources.ts";
 import { cancelRun, hasEnded } from "#sdk/runs/runs.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
+import { forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { endOf } from "../cluster/run-end.ts";
-import { inCluster, type Session } from "../cluster/session.ts";
-import { forEachName } from "../cluster/several.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 
 interface Flags extends ClusterFlags {
@@ -21,8 +21,8 @@ export const addCancel: AddCommand = (parent, env, end) => {
     .argument("<NAME...>", "names of Runs")
     .option("--message <text>", "reason for the cancellation, recorded in the Run")
     .action(async (names: string[], flags: Flags) => {
-      const cancelOne = (session: Session) => async (name: string) => {
-        const run = await cancelRun(name, flags.message, session);
+      const cancelOne = (cluster: ClusterContext) => async (name: string) => {
+        const run = await cancelRun(name, flags.message, cluster);
         env.out.write(
           hasEnded(run)
             ? `Run ${name} has already finished: it ${endOf(run)}\n`
@@ -30,7 +30,7 @@ export const addCancel: AddCommand = (parent, env, end) => {
         );
         return undefined;
       };
-      end(await inCluster(flags, env, (session) => forEachName(runs, names, session, cancelOne(session))));
+      end(await inCluster(flags, env, (cluster) => forEachName(runs, names, cluster, cancelOne(cluster))));
     });
   withExamples(withClusterOptions(command), env, "cancel", [
     ["Cancel two Runs and give a reason", 'cancel a b --message "wrong input"'],

@@ -5,14 +5,14 @@ import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import type { ExitCode } from "../exit-codes.ts";
 
-/** Adds a command to its parent. `end` is called with the exit code when it was run. */
+/** Adds a command to its parent. The command calls `end` with its exit code. */
 export type AddCommand = (parent: Command, env: Environment, end: (code: ExitCode) => void) => void;
 
 /**
- * Adds examples to the help of a command, with the name under which `krt` was called, and tells after mistakes where that help is.
+ * Adds examples to a command's help, using the name that `krt` was invoked as. Also points to that help after a usage error.
  *
  * @param path words of the command, e.g. `local up`
- * @param examples pairs of what it does and the command line without the name
+ * @param examples pairs of a description and the command line without the program name
  */
 export function withExamples(
   command: Command,
@@ -27,12 +27,12 @@ export function withExamples(
 }
 
 /**
- * Tells of a command that is not there where another one is meant.
+ * Rejects an unknown subcommand, and suggests the command that the user probably meant.
  *
- * @param path words before it; empty for those of `krt` itself
- * @param elsewhere advice about words that people try
+ * @param path the words of the parent command; empty for `krt` itself
+ * @param elsewhere advice for commands that users commonly try
  */
-export function refuseOthers(
+export function rejectUnknownCommands(
   command: Command,
   { invokedAs }: Pick<Environment, "invokedAs">,
   path: string,

@@ -18,7 +18,7 @@ function leaves(command: Command, words: readonly string[] = []): (readonly stri
 
 const all = leaves(createProgram(fakeEnvironment().env, () => {})).map((words) => [words.join(" "), words] as const);
 
-test.each(all)("help of %s has examples that begin with the name it was called by", async (line, words) => {
+test.each(all)("the help of %s has examples that start with the invoked name", async (line, words) => {
   const { code, out } = await krt([...words, "--help"], "kubectl krt");
   expect(code).toBe(0);
   expect(out).toMatch(new RegExp(`^Usage: kubectl krt ${line.replaceAll(" ", "\\S* ")}`));
@@ -135,7 +135,7 @@ test.each(Object.entries(mistakes))("%s", async (_, { argv, want }) => {
   expect(await krt(argv)).toEqual({ code: 2, out: "", err: want });
 });
 
-test("a reason is explained in any letters, and all are listed", async () => {
+test("reasons are looked up case-insensitively, and can be listed", async () => {
   expect(await krt(["explain", "noreadypods"])).toEqual({
     code: 0,
     out: "NoReadyPods (A Run that waits)\n  The Runtime has no ready Pod.\n  Look at the Pods and conditions of the Runtime.\n",
@@ -144,7 +144,7 @@ test("a reason is explained in any letters, and all are listed", async () => {
   expect((await krt(["explain"])).out).toMatch(/^A Run that waits:\n {2}RuntimeNotFound\n/);
 });
 
-test.each(["bash", "zsh", "fish"])("a completion script for %s asks krt", async (shell) => {
+test.each(["bash", "zsh", "fish"])("the completion script for %s calls krt", async (shell) => {
   const { code, out } = await krt(["completion", shell]);
   expect(code).toBe(0);
   expect(out).toContain("krt __complete -- ");

@@ -5,7 +5,7 @@ import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 
-/** What fits, flags only where one is begun; and whether the shell may offer names of files, which is where nothing fits. */
+/** Formats completions for kubectl. Offers flags only after a dash, and allows file completion only if nothing matches. */
 function forKubectl(found: readonly string[], unfinished: string): readonly string[] {
   const fitting = found.filter((word) => word.startsWith(unfinished) && (unfinished !== "" || !word.startsWith("-")));
   return [...fitting, fitting.length > 0 ? ":4" : ":0"];

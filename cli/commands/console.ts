@@ -1,7 +1,7 @@
 import { runningCluster } from "#local/state/endpoint.ts";
 import { aborted } from "../aborted.ts";
+import { inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster } from "../cluster/session.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
@@ -13,7 +13,7 @@ interface Flags extends ClusterFlags {
   readonly browser: boolean;
 }
 
-/** Where the console is unless something else is there: addresses of views can be kept. 5787 is KRTS on a telephone. */
+/** A fixed default port keeps bookmarks working. 5787 spells KRTS on a phone keypad. */
 const usualPort = 5787;
 
 /** `krt console` */
@@ -51,7 +51,7 @@ export const addConsole: AddCommand = (parent, env, end) => {
   ]);
 };
 
-/** The flags, with the kubeconfig of the local cluster where no other cluster is configured. */
+/** Falls back to the local cluster's kubeconfig if no other cluster is configured. */
 async function withLocal(flags: Flags, env: Environment): Promise<ClusterFlags> {
   try {
     await (await env.connect({ file: flags.kubeconfig, context: flags.context })).close();

@@ -1,8 +1,8 @@
 import { runs } from "#api/resources.ts";
 import { listAll } from "#kube/client.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
+import { forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster, type Session } from "../cluster/session.ts";
-import { forEachName } from "../cluster/several.ts";
 import { CliError } from "../errors.ts";
 import type { ExitCode } from "../exit-codes.ts";
 import { type AddCommand, withExamples } from "./command.ts";
@@ -23,7 +23,7 @@ export const addDelete: AddCommand = (parent, env, end) => {
     .option("--phase <phases>", "delete the Runs in these phases, e.g. Succeeded")
     .option("-r, --runtime <name>", "delete the Runs that use this Runtime")
     .action(async (names: string[], flags: Flags) => {
-      end(await inCluster(flags, env, async (session) => deleteRuns(await chosen(names, flags, session), session)));
+      end(await inCluster(flags, env, async (cluster) => deleteRuns(await chosen(names, flags, cluster), cluster)));
     });
   withExamples(withClusterOptions(command), env, "delete", [
     ["Delete one Run", "delete hello"],
@@ -34,7 +34,7 @@ export const addDelete: AddCommand = (parent, env, end) => {
 async function chosen(
   names: readonly string[],
   flags: Flags,
-  { client, namespace }: Session,
+  { client, namespace }: ClusterContext,
 ): Promise<readonly string[]> {
   const fieldSelector = runFieldSelector(flags);
   const { selector: labelSelector } = flags;
@@ -55,9 +55,9 @@ async function chosen(
   return list.items.map(({ metadata }) => metadata.name);
 }
 
-function deleteRuns(names: readonly string[], session: Session): Promise<ExitCode> {
-  const { client, namespace, env } = session;
-  return forEachName(runs, names, session, async (name) => {
+function deleteRuns(names: readonly string[], cluster: ClusterContext): Promise<ExitCode> {
+  const { client, namespace, env } = cluster;
+  return forEachName(runs, names, cluster, async (name) => {
     await client.of(runs).delete({ name, namespace });
     env.out.write(`Run ${name} deleted\n`);
     return undefined;

@@ -1,9 +1,9 @@
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { type Event, events } from "#kube/builtin.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
+import { forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster, type Session } from "../cluster/session.ts";
-import { forEachName } from "../cluster/several.ts";
 import { describeRun } from "../output/describe-run.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 
@@ -18,11 +18,11 @@ export const addDescribe: AddCommand = (parent, env, end) => {
     .argument("<NAME...>", "names of Runs")
     .action(async (names: string[], flags: ClusterFlags) => {
       end(
-        await inCluster(flags, env, (session) => {
+        await inCluster(flags, env, (cluster) => {
           let first = true;
-          return forEachName(runs, names, session, async (name) => {
-            const run = await session.client.of(runs).get({ name, namespace: session.namespace });
-            const lines = describeRun(run, await eventsOf(run, session), env.clock.now());
+          return forEachName(runs, names, cluster, async (name) => {
+            const run = await cluster.client.of(runs).get({ name, namespace: cluster.namespace });
+            const lines = describeRun(run, await eventsOf(run, cluster), env.clock.now());
             env.out.write(`${first ? "" : "\n"}${lines.map((line) => `${line}\n`).join("")}`);
             first = false;
             return undefined;
@@ -35,8 +35,8 @@ export const addDescribe: AddCommand = (parent, env, end) => {
   ]);
 };
 
-/** Events are an extra: who may not read them gets the rest. */
-async function eventsOf(run: Run, { client, namespace }: Session): Promise<readonly Event[]> {
+/** Events are optional, so a user who cannot read them still sees the other details. */
+async function eventsOf(run: Run, { client, namespace }: ClusterContext): Promise<readonly Event[]> {
   try {
     const list = await client.of(events).list({ namespace, fieldSelector: `regarding.uid=${run.metadata.uid}` });
     return list.items;

@@ -1,6 +1,6 @@
 import { printable } from "#sdk/text.ts";
+import { inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster } from "../cluster/session.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 
@@ -15,9 +15,9 @@ export const addDoctor: AddCommand = (parent, env, end) => {
     .action(async (flags: ClusterFlags) => {
       const { examine } = await import("../doctor/examine.ts");
       let isBroken = false;
-      await inCluster(flags, env, async (session) => {
+      await inCluster(flags, env, async (cluster) => {
         for await (const { check, level, text, advice } of examine({
-          ...session,
+          ...cluster,
           version: env.version,
           only: flags.namespace,
         })) {

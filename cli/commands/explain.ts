@@ -1,8 +1,8 @@
 import { type Reason, reasonGroups, reasons } from "#api/reasons.ts";
 import { printable } from "#sdk/text.ts";
 import { suggestion } from "../closest.ts";
+import { inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster } from "../cluster/session.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type AddCommand, withExamples } from "./command.ts";
@@ -24,7 +24,7 @@ export const addExplain: AddCommand = (parent, env, end) => {
         if (name === undefined) return explainLines(word);
         const { explainedKind, objectLines } = await import("../explain/object.ts");
         const kind = explainedKind(word);
-        return inCluster(flags, env, (session) => objectLines(kind, name, session));
+        return inCluster(flags, env, (cluster) => objectLines(kind, name, cluster));
       }
       env.out.write((await lines()).map((line) => `${printable(line)}\n`).join(""));
       end(exitCodes.succeeded);
@@ -35,7 +35,7 @@ export const addExplain: AddCommand = (parent, env, end) => {
   ]);
 };
 
-/** Title, meaning, advice. Case does not count. @throws CliError for a reason that does not exist */
+/** Returns the title, meaning and advice of a reason, ignoring case. @throws CliError for an unknown reason */
 export function explainLines(name: string): string[] {
   const names = Object.keys(reasons) as Reason[];
   const found = names.find((one) => one.toLowerCase() === name.toLowerCase());

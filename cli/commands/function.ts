@@ -8,9 +8,9 @@ import { StatusError } from "#kube/transport.ts";
 import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
 import { callFunction, deployFunction, endFunction, isFunction } from "#sdk/functions/functions.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
+import { forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster, type Session } from "../cluster/session.ts";
-import { forEachName } from "../cluster/several.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { formatHelp, parseFormat } from "../output/format.ts";
@@ -69,8 +69,8 @@ const addDeploy: AddCommand = (parent, env, end) => {
       const { readScript } = await import("../manifests/read.ts");
       const run = functionRun(file, await readScript(file, env.files), flags);
       const { name } = run.metadata;
-      await inCluster(flags, env, async (session) => {
-        const { status } = await deployFunction(run, session, env.interrupted);
+      await inCluster(flags, env, async (cluster) => {
+        const { status } = await deployFunction(run, cluster, env.interrupted);
         if (isTerminal(status?.phase)) throw notLoaded(name, status?.message);
       });
       env.out.write(`Function ${name} is ready. To call it, run \`${env.invokedAs} function call ${name}\`.\n`);
@@ -103,7 +103,7 @@ const addCall: AddCommand = (parent, env, end) => {
         });
       }
       const body = await inputOf(input, flags, env);
-      end(await inCluster(flags, env, (session) => call(name, body, flags.type, session)));
+      end(await inCluster(flags, env, (cluster) => call(name, body, flags.type, cluster)));
     });
   withExamples(withClusterOptions(command), env, "function call", [
     ["Call a function with JSON input", `function call greet '{"name": "Ada"}'`],
@@ -125,7 +125,7 @@ const addList: AddCommand = (parent, env, end) => {
     .action(async (flags: ListFlags) => {
       const keep = (run: Run) => isFunction(run) && (flags.all === true || !isTerminal(run.status?.phase));
       const options = { format: parseFormat(flags.output), allNamespaces: flags.allNamespaces ?? false, keep };
-      await inCluster(flags, env, (session) => showList(runs, options, session));
+      await inCluster(flags, env, (cluster) => showList(runs, options, cluster));
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(command), env, "function list", [
@@ -139,17 +139,17 @@ const addDelete: AddCommand = (parent, env, end) => {
     .description("Deletes functions. Calls that are in progress finish first.")
     .argument("<NAME...>", "names of functions")
     .action(async (names: string[], flags: ClusterFlags) => {
-      const deleteOne = (session: Session) => async (name: string) => {
-        const run = await session.client.of(runs).get({ name, namespace: session.namespace });
+      const deleteOne = (cluster: ClusterContext) => async (name: string) => {
+        const run = await cluster.client.of(runs).get({ name, namespace: cluster.namespace });
         if (!isFunction(run)) {
           const advice = `To delete it, run \`${env.invokedAs} delete ${name}\`.`;
           throw new CliError(`Run "${name}" is not a function`, { advice, exitCode: exitCodes.refused });
         }
-        await endFunction(run, session, env.interrupted);
+        await endFunction(run, cluster, env.interrupted);
         env.out.write(`Function ${name} deleted\n`);
         return undefined;
       };
-      end(await inCluster(flags, env, (session) => forEachName(runs, names, session, deleteOne(session))));
+      end(await inCluster(flags, env, (cluster) => forEachName(runs, names, cluster, deleteOne(cluster))));
     });
   withExamples(withClusterOptions(command), env, "function delete", [["Delete one function", "function delete greet"]]);
 };
@@ -165,7 +165,7 @@ const runtimesByEnding: Readonly<Record<string, string>> = {
   mts: "node",
 };
 
-/** The Run of a function. @throws CliError when the file is of no language that functions are written in */
+/** Builds the Run for a function. @throws CliError if the file extension is not supported */
 export function functionRun(path: string, source: string, flags: DeployFlags): New<Run> {
   const file = path.slice(path.lastIndexOf("/") + 1);
   const [, stem = "", ending = ""] = /^(.*)\.(\w+)$/.exec(file) ?? [];
@@ -203,7 +203,7 @@ export function functionRun(path: string, source: string, flags: DeployFlags): N
 async function inputOf(
   text: string | undefined,
   { file }: CallFlags,
-  { files }: Pick<Session["env"], "files">,
+  { files }: Pick<ClusterContext["env"], "files">,
 ): Promise<Uint8Array> {
   if (file === undefined) return Buffer.from(text ?? "");
   try {
@@ -214,10 +214,10 @@ async function inputOf(
   }
 }
 
-async function call(name: string, body: Uint8Array, contentType: string, session: Session): Promise<ExitCode> {
-  const { env, namespace } = session;
+async function call(name: string, body: Uint8Array, contentType: string, cluster: ClusterContext): Promise<ExitCode> {
+  const { env, namespace } = cluster;
   try {
-    const answer = await callFunction(await session.gateway(), { namespace, name }, body, {
+    const answer = await callFunction(await cluster.gateway(), { namespace, name }, body, {
       contentType,
       signal: env.interrupted,
     });
@@ -233,7 +233,7 @@ async function call(name: string, body: Uint8Array, contentType: string, session
   }
 }
 
-/** What stopped a call, for people; refusals of the cluster stay what they are. */
+/** Converts a failed call into a CliError. Returns errors from the cluster unchanged. */
 function callError(name: string, error: unknown, invokedAs: string): unknown {
   if (error instanceof NoGatewayError) {
     const advice = "Install the Helm chart with gateway.enabled=true, or start a local cluster with `krt local up`.";

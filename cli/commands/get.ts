@@ -1,10 +1,10 @@
 import type { KubeObject } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
+import { forEachName } from "../cluster/for-each-name.ts";
 import { resourceCalled } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster, type Session } from "../cluster/session.ts";
-import { forEachName } from "../cluster/several.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { writeAs } from "../output/for-people.ts";
 import { type Format, formatHelp, parseFormat, show } from "../output/format.ts";
@@ -27,7 +27,7 @@ export const addGet: AddCommand = (parent, env, end) => {
     .option("-o, --output <format>", formatHelp)
     .action(async (names: string[], flags: Flags) => {
       const format = parseFormat(flags.output);
-      end(await inCluster(flags, env, (session) => getAny(names, format, session)));
+      end(await inCluster(flags, env, (cluster) => getAny(names, format, cluster)));
     });
   withExamples(withClusterOptions(command), env, "get", [
     ["Show the full object as YAML", "get hello -o yaml"],
@@ -35,11 +35,11 @@ export const addGet: AddCommand = (parent, env, end) => {
   ]);
 };
 
-/** Fingers that know kubectl begin with a kind. A Run may be named like one, and comes first. */
-async function getAny(words: readonly string[], format: Format, session: Session): Promise<ExitCode> {
-  const { client, namespace } = session;
+/** kubectl users start with a kind. If a Run has the same name as a kind, the Run takes precedence. */
+async function getAny(words: readonly string[], format: Format, cluster: ClusterContext): Promise<ExitCode> {
+  const { client, namespace } = cluster;
   const [first = "", ...names] = words;
-  if (first.includes("/")) return getNamed(resourceCalled(first.split("/")[0] ?? "") ?? runs, words, format, session);
+  if (first.includes("/")) return getNamed(resourceCalled(first.split("/")[0] ?? "") ?? runs, words, format, cluster);
   const resource = resourceCalled(first);
   if (
     resource === undefined ||
@@ -48,23 +48,23 @@ async function getAny(words: readonly string[], format: Format, session: Session
       .get({ name: first, namespace })
       .catch(() => undefined))
   ) {
-    return getNamed(runs, words, format, session);
+    return getNamed(runs, words, format, cluster);
   }
-  if (names.length > 0) return getNamed(resource, names, format, session);
-  await showList(resource, { format, allNamespaces: false }, session);
+  if (names.length > 0) return getNamed(resource, names, format, cluster);
+  await showList(resource, { format, allNamespaces: false }, cluster);
   return exitCodes.succeeded;
 }
 
-/** Shows the objects of these names; tells of each that is not there. */
+/** Shows the named objects, and reports each name that is not found. */
 export async function getNamed<T extends KubeObject>(
   resource: ResourceType<T>,
   names: readonly string[],
   format: Format,
-  session: Session,
+  cluster: ClusterContext,
 ): Promise<ExitCode> {
-  const { client, namespace, env } = session;
+  const { client, namespace, env } = cluster;
   const found: T[] = [];
-  const code = await forEachName(resource, names, session, async (name) => {
+  const code = await forEachName(resource, names, cluster, async (name) => {
     found.push(await client.of(resource).get({ name, namespace }));
     return undefined;
   });

@@ -5,13 +5,13 @@ import { CliError } from "../errors.ts";
 
 /** Filters of a list that the server applies. */
 export interface RunFilters {
-  /** Phases as typed, one or more with commas between. */
+  /** Comma-separated phases, as the user typed them. */
   readonly phase?: string;
   readonly runtime?: string;
 }
 
 /**
- * The field selector for Runs. Field selectors know no "one of", so several phases are said as none of the others.
+ * Builds the field selector for Runs. Field selectors have no "in" operator, so selecting several phases excludes the others.
  *
  * @throws CliError for a phase that does not exist
  */

@@ -1,7 +1,7 @@
 import { Option } from "commander";
 import { runs } from "#api/resources.ts";
+import { inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster } from "../cluster/session.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { formatHelp, parseFormat } from "../output/format.ts";
@@ -28,7 +28,7 @@ export const addList: AddCommand = (parent, env, end) => {
     .option("-r, --runtime <name>", "only show Runs that use this Runtime")
     .option("-l, --selector <labels>", "only show Runs that match this label selector, e.g. team=web,tier!=test")
     .option("-o, --output <format>", formatHelp)
-    // Fingers that know kubectl type it.
+    // Hidden, so that kubectl users who pass it get advice.
     .addOption(new Option("-w, --watch").hideHelp())
     .action(async (flags: Flags) => {
       if (flags.watch) {
@@ -44,7 +44,7 @@ export const addList: AddCommand = (parent, env, end) => {
         labelSelector: flags.selector,
         allNamespaces: flags.allNamespaces === true,
       };
-      await inCluster(flags, env, (session) => showList(runs, options, session));
+      await inCluster(flags, env, (cluster) => showList(runs, options, cluster));
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(command), env, "list", [

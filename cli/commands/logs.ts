@@ -2,12 +2,12 @@ import { Option } from "commander";
 import { runs } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
 import { fromStart, type RunLogOptions } from "#sdk/logs/logs.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { ItemWriter } from "../cluster/item-writer.ts";
 import { kindCalled } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { notBegun } from "../cluster/run-end.ts";
+import { whyNotStarted } from "../cluster/run-end.ts";
 import { readLog } from "../cluster/run-logs.ts";
-import { inCluster, type Session } from "../cluster/session.ts";
 import { showWorkflowLogs } from "../cluster/workflow-logs.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
@@ -51,19 +51,19 @@ export const addLogs: AddCommand = (parent, env, end) => {
       const { timestamps = false, job, failed } = flags;
       const options = optionsOf(flags, env);
       const { kind, name: object } = parseTarget(name, job !== undefined || failed === true);
-      const code = await inCluster(flags, env, async (session) => {
-        if (kind === "WorkflowRun") return showWorkflowLogs(object, options, { timestamps, job, failed }, session);
-        const isTold = flags.follow === true && (await tellNotBegun(object, true, session));
+      const code = await inCluster(flags, env, async (cluster) => {
+        if (kind === "WorkflowRun") return showWorkflowLogs(object, options, { timestamps, job, failed }, cluster);
+        const isExplained = flags.follow === true && (await explainNotStarted(object, true, cluster));
         let isEmpty = true;
         {
           using writer = new ItemWriter(env, timestamps);
-          for await (const items of await readLog(object, options, session, env.interrupted)) {
+          for await (const items of await readLog(object, options, cluster, env.interrupted)) {
             if (env.interrupted.aborted) break;
             isEmpty = false;
             for (const item of items) writer.write(item);
           }
         }
-        if (isEmpty && !isTold) await tellNotBegun(object, false, session);
+        if (isEmpty && !isExplained) await explainNotStarted(object, false, cluster);
         return exitCodes.succeeded;
       });
       end(env.interrupted.aborted ? exitCodes.interrupted : code);
@@ -76,15 +76,19 @@ export const addLogs: AddCommand = (parent, env, end) => {
   ]);
 };
 
-/** Nobody has to guess why a Run whose program has not begun printed nothing. Says whether there was something to tell. */
-async function tellNotBegun(name: string, follow: boolean, { client, namespace, env }: Session): Promise<boolean> {
-  // Who may not look at Runs may still read logs, and what is wrong otherwise the log tells.
+/** Explains an empty log if the Run's program has not started. Returns whether it printed an explanation. */
+async function explainNotStarted(
+  name: string,
+  follow: boolean,
+  { client, namespace, env }: ClusterContext,
+): Promise<boolean> {
+  // A user who cannot get Runs may still be able to read logs. The log request reports any other problem.
   const run = await client
     .of(runs)
     .get({ name, namespace })
     .catch(() => undefined);
-  // Who follows a Run that is about to begin will see it begin.
-  const why = run === undefined || (follow && run.status?.reason === undefined) ? undefined : notBegun(run);
+  // When following, a Run that is about to start needs no explanation.
+  const why = run === undefined || (follow && run.status?.reason === undefined) ? undefined : whyNotStarted(run);
   if (why !== undefined) env.err.write(`krt: Run ${name} ${why}\n`);
   return why !== undefined;
 }
@@ -94,8 +98,8 @@ function optionsOf({ follow, tail, attempt, since, sinceTime }: Flags, { clock }
     throw new CliError("--since cannot be combined with --since-time", { advice: "Use only one of them." });
   }
   const from = since === undefined ? sinceTime : timestamp(clock.now() - since);
-  const place = tail === undefined ? { cursor: fromStart } : { tailLines: tail };
-  return { ...place, follow, attempt, sinceTime: from };
+  const position = tail === undefined ? { cursor: fromStart } : { tailLines: tail };
+  return { ...position, follow, attempt, sinceTime: from };
 }
 
 function parseTarget(

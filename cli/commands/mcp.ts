@@ -1,7 +1,7 @@
 import { openSession } from "#sdk/sessions/open.ts";
 import { aborted } from "../aborted.ts";
+import { inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster } from "../cluster/session.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { mcpOpenTimeoutMs, type OpenTimeoutFlags, withOpenTimeout } from "../sessions/opening.ts";
@@ -14,7 +14,7 @@ interface Flags extends ClusterFlags, OpenTimeoutFlags {
   readonly http?: number;
 }
 
-/** A client that is gone without a word leaves nothing behind after this time. */
+/** If a client disappears without disconnecting, its session is cleaned up after this time. */
 const leaseTimeoutSeconds = 60;
 
 /** `krt mcp` */
@@ -34,11 +34,13 @@ export const addMcp: AddCommand = (parent, env, end) => {
       wholeNumber(0, 65_535),
     )
     .action(async ({ runtime, http, isolated, openTimeout = mcpOpenTimeoutMs, ...flags }: Flags) => {
-      await inCluster(flags, env, async (talk) => {
+      await inCluster(flags, env, async (cluster) => {
         const { idleTimeoutSeconds, Sandbox } = await import("../mcp/sandbox.ts");
         const limits = { leaseTimeoutSeconds, idleTimeoutSeconds, openTimeoutMs: openTimeout };
         const createSandbox = () =>
-          new Sandbox((options) => openSession({ runtime, isolation: isolated && "Pod", ...limits, ...options }, talk));
+          new Sandbox((options) =>
+            openSession({ runtime, isolation: isolated && "Pod", ...limits, ...options }, cluster),
+          );
         if (http === undefined) {
           const { serveMcpStdio } = await import("../mcp/stdio.ts");
           return serveMcpStdio(createSandbox(), env);

@@ -2,9 +2,9 @@ import { formatDuration } from "#api/duration.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { Unnamed } from "#api/meta.ts";
 import { createRun } from "#sdk/runs/runs.ts";
+import { inCluster } from "../cluster/context.ts";
 import { followRun } from "../cluster/follow-run.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster } from "../cluster/session.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
@@ -47,10 +47,10 @@ export const addRun: AddCommand = (parent, env, end) => {
       const run = runOf(args, script, flags);
       if (flags.file !== "-" && env.files.hasInput()) env.err.write(noInput);
       end(
-        await inCluster(flags, env, async (session) => {
-          const created = await createRun(run, session);
+        await inCluster(flags, env, async (cluster) => {
+          const created = await createRun(run, cluster);
           if (flags.detach) env.out.write(`${created.metadata.name}\n`);
-          return flags.detach ? exitCodes.succeeded : followRun(created, session);
+          return flags.detach ? exitCodes.succeeded : followRun(created, cluster);
         }),
       );
     });

@@ -1,6 +1,6 @@
 import { runtimes } from "#api/resources.ts";
+import { inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster } from "../cluster/session.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { formatHelp, parseFormat } from "../output/format.ts";
 import { type AddCommand, withExamples } from "./command.ts";
@@ -27,7 +27,7 @@ export const addRuntime: AddCommand = (parent, env, end) => {
     .action(async (flags: Flags) => {
       const { selector: labelSelector, allNamespaces = false } = flags;
       const options = { format: parseFormat(flags.output), labelSelector, allNamespaces };
-      await inCluster(flags, env, (session) => showList(runtimes, options, session));
+      await inCluster(flags, env, (cluster) => showList(runtimes, options, cluster));
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(list), env, "runtime list", [["List Runtimes in all namespaces", "runtime list -A"]]);
@@ -39,7 +39,7 @@ export const addRuntime: AddCommand = (parent, env, end) => {
     .option("-o, --output <format>", formatHelp)
     .action(async (names: string[], flags: Flags) => {
       const format = parseFormat(flags.output);
-      end(await inCluster(flags, env, (session) => getNamed(runtimes, names, format, session)));
+      end(await inCluster(flags, env, (cluster) => getNamed(runtimes, names, format, cluster)));
     });
   withExamples(withClusterOptions(get), env, "runtime get", [
     ["Show a Runtime's spec and status", "runtime get bash -o yaml"],

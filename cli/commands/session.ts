@@ -7,16 +7,16 @@ import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
 import { onNewReason } from "#sdk/sessions/opening.ts";
 import { joinSession, type Session, whenReady } from "#sdk/sessions/session.ts";
 import { aborted } from "../aborted.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster, type Session as Talk } from "../cluster/session.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { tableLines } from "../output/table.ts";
 import { copy, parseCopy } from "../sessions/copy.ts";
 import { checkExecFlags, commandIn } from "../sessions/exec-words.ts";
-import { detach, follow, putThrough, requireTerminal, terminalSize } from "../sessions/interactive.ts";
+import { attachTerminal, detach, follow, requireTerminal, terminalSize } from "../sessions/interactive.ts";
 import { defaultOpenTimeoutMs, type OpenTimeoutFlags, reportWaiting, withOpenTimeout } from "../sessions/opening.ts";
 import { type AddCommand, duration, pairs, wholeNumber, withExamples } from "./command.ts";
 
@@ -60,8 +60,8 @@ export const addSession: AddCommand = (parent, env, end) => {
     .option("--idle-timeout <duration>", "close the session after it has been idle for this long", duration)
     .option("--timeout <duration>", "close the session after this long, even if it is in use", duration)
     .action(async (flags: StartFlags) => {
-      await inCluster(flags, env, async (talk) => {
-        const session = await openSession(optionsOf(flags, env), talk);
+      await inCluster(flags, env, async (cluster) => {
+        const session = await openSession(optionsOf(flags, env), cluster);
         session.disconnect();
         env.out.write(`${session.run.name}\n`);
       });
@@ -121,10 +121,10 @@ export const addSession: AddCommand = (parent, env, end) => {
     .action(async (name: string | undefined, flags: StartFlags & { readonly command: string }) => {
       requireTerminal(env);
       const run = (session: Session) =>
-        putThrough(session.spawn(flags.command, { input: true, terminal: terminalSize(env) }), env);
+        attachTerminal(session.spawn(flags.command, { input: true, terminal: terminalSize(env) }), env);
       if (name !== undefined) return end(await inSession(name, flags, run));
-      const inNew = async (talk: Talk) => {
-        const session = await openSession(optionsOf(flags, env), talk);
+      const inNew = async (cluster: ClusterContext) => {
+        const session = await openSession(optionsOf(flags, env), cluster);
         try {
           return await run(session);
         } finally {
@@ -184,7 +184,7 @@ export const addSession: AddCommand = (parent, env, end) => {
         if (!only.terminal) return follow(command, env, false);
         requireTerminal(env);
         command.resize(terminalSize(env));
-        return putThrough(command, env);
+        return attachTerminal(command, env);
       };
       end(await inSession(name, flags, run));
     });
@@ -228,10 +228,10 @@ export const addSession: AddCommand = (parent, env, end) => {
   ]);
 
   async function inSession<T>(text: string, flags: ClusterFlags, work: (session: Session) => Promise<T>): Promise<T> {
-    return inCluster(flags, env, async (talk) => {
+    return inCluster(flags, env, async (cluster) => {
       const name = bareName(runs, text);
-      await whenReady(name, talk, env.interrupted, onNewReason(name, reportWaiting(env)));
-      const session = await joinSession(createHandle(executedRun, name, talk), talk, env.interrupted);
+      await whenReady(name, cluster, env.interrupted, onNewReason(name, reportWaiting(env)));
+      const session = await joinSession(createHandle(executedRun, name, cluster), cluster, env.interrupted);
       try {
         return await work(session);
       } finally {
@@ -258,7 +258,7 @@ function optionsOf(flags: StartFlags, environment: Environment): OpenSessionOpti
   };
 }
 
-async function listSessions({ client, namespace }: Talk): Promise<readonly string[]> {
+async function listSessions({ client, namespace }: ClusterContext): Promise<readonly string[]> {
   const { items } = await client.of(runs).list({ namespace, fieldSelector: unfinishedRuns });
   const open = items.filter(({ spec }) => spec.mode?.session !== undefined);
   const rows = open.map(({ metadata, spec, status }) => [

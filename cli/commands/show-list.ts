@@ -2,56 +2,56 @@ import type { KubeObject } from "#api/meta.ts";
 import { listAll } from "#kube/client.ts";
 import type { ListOptions, ResourceType } from "#kube/resource.ts";
 import { printable } from "#sdk/text.ts";
+import type { ClusterContext } from "../cluster/context.ts";
 import { namespaceProblem } from "../cluster/errors.ts";
 import { byAge, listTable } from "../cluster/list-table.ts";
-import type { Session } from "../cluster/session.ts";
 import { writeAs } from "../output/for-people.ts";
 import { type Format, show } from "../output/format.ts";
 import { tableLines } from "../output/table.ts";
 
-/** Objects in one page: few round trips, and answers of a size that the server makes in a moment. */
+/** Objects per page. This keeps both the number of round trips and the time per request low. */
 const pageSize = 1000;
 
 export interface ShowListOptions<T extends KubeObject> extends Pick<ListOptions, "labelSelector" | "fieldSelector"> {
   readonly format: Format;
   readonly allNamespaces: boolean;
-  /** What the server cannot tell apart. */
+  /** A client-side filter, for conditions that the server cannot select on. */
   readonly keep?: (object: T) => boolean;
 }
 
-/** Lists objects of a kind and shows them; says so when there are none. */
+/** Lists the objects of a kind, or reports that there are none. */
 export async function showList<T extends KubeObject>(
   resource: ResourceType<T>,
   options: ShowListOptions<T>,
-  session: Session,
+  cluster: ClusterContext,
 ): Promise<void> {
   const { allNamespaces } = options;
-  const text = await listText(resource, options, session);
+  const text = await listText(resource, options, cluster);
   if (text === undefined && !allNamespaces) {
-    const problem = await namespaceProblem(session);
+    const problem = await namespaceProblem(cluster);
     if (problem !== undefined) throw problem;
   }
   if (text === undefined && options.format.as === "table") {
     const { labelSelector, fieldSelector, keep } = options;
     const narrowed = labelSelector !== undefined || fieldSelector !== undefined || keep !== undefined;
-    const where = allNamespaces ? "in the cluster" : `in namespace ${session.namespace}`;
-    session.env.err.write(`No ${narrowed ? "matching " : ""}${resource.kind}s found ${where}.\n`);
+    const where = allNamespaces ? "in the cluster" : `in namespace ${cluster.namespace}`;
+    cluster.env.err.write(`No ${narrowed ? "matching " : ""}${resource.kind}s found ${where}.\n`);
     return;
   }
   const { format } = options;
-  writeAs(format.as, session.env.out, text ?? (await show([], { resource, format, now: 0, list: true })));
+  writeAs(format.as, cluster.env.out, text ?? (await show([], { resource, format, now: 0, list: true })));
 }
 
 /** @returns undefined when there is nothing */
 async function listText<T extends KubeObject>(
   resource: ResourceType<T>,
   options: ShowListOptions<T>,
-  { client, env, namespace }: Session,
+  { client, env, namespace }: ClusterContext,
 ): Promise<string | undefined> {
   const { format, allNamespaces, keep, labelSelector, fieldSelector } = options;
   const selection = { namespace: allNamespaces ? undefined : namespace, labelSelector, fieldSelector };
   if (format.as === "table" && keep === undefined) {
-    // The server makes the cells: of many objects a fraction of their size travels.
+    // The server computes the cells, so only a fraction of each object is transferred.
     const table = await listTable(client.transport, resource, { ...selection, wide: format.wide });
     if (table.rows.length === 0) return undefined;
     const rows = table.rows.map((cells) => cells.map(printable));

@@ -1,5 +1,5 @@
+import { inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster } from "../cluster/session.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 

@@ -2,10 +2,10 @@ import { formatDuration } from "#api/duration.ts";
 import { runs } from "#api/resources.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { waitForRun } from "#sdk/runs/runs.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
+import { forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { adviceFor, endOf } from "../cluster/run-end.ts";
-import { inCluster, type Session } from "../cluster/session.ts";
-import { forEachName } from "../cluster/several.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { type AddCommand, duration, withExamples } from "./command.ts";
@@ -23,7 +23,7 @@ export const addWait: AddCommand = (parent, env, end) => {
     .argument("<NAME...>", "names of Runs")
     .option("--timeout <duration>", "total time to wait for all Runs, e.g. 90s (default: no limit)", duration)
     .action(async (names: string[], flags: Flags) => {
-      end(await inCluster(flags, env, (session) => waitForRuns(names, flags.timeout, session)));
+      end(await inCluster(flags, env, (cluster) => waitForRuns(names, flags.timeout, cluster)));
     });
   withExamples(withClusterOptions(command), env, "wait", [
     ["Wait up to five minutes for two Runs", "wait build test --timeout 5m"],
@@ -33,15 +33,15 @@ export const addWait: AddCommand = (parent, env, end) => {
 async function waitForRuns(
   names: readonly string[],
   timeoutMs: number | undefined,
-  session: Session,
+  cluster: ClusterContext,
 ): Promise<ExitCode> {
-  const { env } = session;
+  const { env } = cluster;
   const late = new AbortController();
   const cancel = timeoutMs === undefined ? () => {} : env.clock.after(timeoutMs, () => late.abort());
   const signal = AbortSignal.any([late.signal, env.interrupted]);
   try {
-    return await forEachName(runs, names, session, async (name) => {
-      const run = await waitForRun(name, { signal }, session).catch((error: unknown) => {
+    return await forEachName(runs, names, cluster, async (name) => {
+      const run = await waitForRun(name, { signal }, cluster).catch((error: unknown) => {
         if (!(error instanceof DeletedError)) throw error;
         throw new CliError(error.message, { exitCode: exitCodes.failed, advice: "A deleted Run has no result." });
       });

@@ -6,11 +6,11 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { listAll } from "#kube/client.ts";
 import { printable } from "#sdk/text.ts";
 import { ActionError, performAction } from "#sdk/workflows/action-request.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { clusterError, nameAdvice } from "../cluster/errors.ts";
+import { forEachName } from "../cluster/for-each-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { adviceFor } from "../cluster/run-end.ts";
-import { inCluster, type Session } from "../cluster/session.ts";
-import { forEachName } from "../cluster/several.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { writeAs } from "../output/for-people.ts";
@@ -35,12 +35,12 @@ interface Verb {
   readonly summary: string;
   readonly description: string;
   readonly options: readonly ("nodes" | "outputs" | "message" | "retry")[];
-  /** Whether --all and --selector mean this run. */
-  readonly concerns: (run: WorkflowRun) => boolean;
+  /** Whether --all and --selector include this run. */
+  readonly appliesTo: (run: WorkflowRun) => boolean;
   readonly examples: readonly (readonly [what: string, line: string])[];
 }
 
-const goesOn = ({ status }: WorkflowRun) => !hasEnded(status?.phase);
+const isUnfinished = ({ status }: WorkflowRun) => !hasEnded(status?.phase);
 
 const verbs: readonly Verb[] = [
   {
@@ -48,7 +48,7 @@ const verbs: readonly Verb[] = [
     summary: "suspend WorkflowRuns",
     description: "Suspends WorkflowRuns. Running steps continue, but no new steps start.",
     options: [],
-    concerns: goesOn,
+    appliesTo: isUnfinished,
     examples: [["Suspend two runs", "workflow suspend ci-x7k2p ci-9ddk4"]],
   },
   {
@@ -57,7 +57,7 @@ const verbs: readonly Verb[] = [
     description:
       "Resumes suspended WorkflowRuns and approves their waiting gates. With --node-field-selector, only approves the selected gates.",
     options: ["nodes", "outputs"],
-    concerns: goesOn,
+    appliesTo: isUnfinished,
     examples: [
       ["Resume a run and approve all of its waiting gates", "workflow resume ci-x7k2p"],
       [
@@ -72,7 +72,7 @@ const verbs: readonly Verb[] = [
     description:
       "Stops WorkflowRuns. Running steps are cancelled, but cleanup jobs still run. With --node-field-selector, fails the selected gates instead.",
     options: ["nodes", "message"],
-    concerns: goesOn,
+    appliesTo: isUnfinished,
     examples: [
       ["Stop one run and give a reason", "workflow stop ci-x7k2p --message 'wrong branch'"],
       ["Stop all runs that have a label", "workflow stop -l branch=old"],
@@ -83,7 +83,7 @@ const verbs: readonly Verb[] = [
     summary: "terminate WorkflowRuns",
     description: "Terminates WorkflowRuns. All running steps are cancelled, and cleanup jobs do not run.",
     options: [],
-    concerns: goesOn,
+    appliesTo: isUnfinished,
     examples: [["Terminate one run", "workflow terminate ci-x7k2p"]],
   },
   {
@@ -92,7 +92,7 @@ const verbs: readonly Verb[] = [
     description:
       "Retries WorkflowRuns. Jobs that failed, were stopped or never ran get another attempt, along with the jobs that depend on them. With --set, jobs that use the changed inputs also run again. Use --node-field-selector to retry only some of these jobs.",
     options: ["nodes", "retry"],
-    concerns: ({ status }) => status?.phase === "Failed",
+    appliesTo: ({ status }) => status?.phase === "Failed",
     examples: [
       ["Retry the failed jobs", "workflow retry ci-x7k2p"],
       ["Retry with a different input value", "workflow retry ci-x7k2p --set region=south"],
@@ -145,8 +145,8 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
     command.action(async (names: string[], flags: Flags) => {
       const format = flags.output === undefined ? undefined : parseFormat(flags.output);
       end(
-        await inCluster(flags, env, async (session) =>
-          act(verb, await chosen(verb, names, flags, session), flags, format, session),
+        await inCluster(flags, env, async (cluster) =>
+          act(verb, await chosen(verb, names, flags, cluster), flags, format, cluster),
         ),
       );
     });
@@ -156,10 +156,10 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
 };
 
 async function chosen(
-  { action, concerns }: Verb,
+  { action, appliesTo }: Verb,
   names: readonly string[],
   { selector: labelSelector, all }: Flags,
-  { client, namespace }: Session,
+  { client, namespace }: ClusterContext,
 ): Promise<readonly string[]> {
   const ways = [names.length > 0, labelSelector !== undefined, all === true].filter(Boolean).length;
   if (ways !== 1) {
@@ -174,7 +174,7 @@ async function chosen(
   }
   if (names.length > 0) return names;
   const { items } = await listAll(client.of(workflowRuns), { namespace, labelSelector });
-  const found = items.filter(concerns).map(({ metadata }) => metadata.name);
+  const found = items.filter(appliesTo).map(({ metadata }) => metadata.name);
   if (found.length === 0) {
     throw new CliError(`found no WorkflowRuns to ${action.toLowerCase()} in namespace ${namespace}`, {
       exitCode: exitCodes.usage,
@@ -189,24 +189,24 @@ async function act(
   names: readonly string[],
   flags: Flags,
   format: Format | undefined,
-  session: Session,
+  cluster: ClusterContext,
 ): Promise<ExitCode> {
-  const { client, namespace, env } = session;
+  const { client, namespace, env } = cluster;
   const { clock, random, interrupted: signal } = env;
   const parameters = parametersOf(action, flags);
   const after: WorkflowRun[] = [];
-  const code = await forEachName(workflowRuns, names, session, async (name) => {
+  const code = await forEachName(workflowRuns, names, cluster, async (name) => {
     try {
       const request = { namespace, name, action, ...(parameters && { parameters }) };
       const options = { wait: flags.wait, signal, ...(flags.timeout !== undefined && { timeoutMs: flags.timeout }) };
       const done = await performAction(request, { client, clock, random }, options);
       if (done.run !== undefined) after.push(done.run);
-      if (format === undefined) env.out.write(`${told(done.action)}\n`);
+      if (format === undefined) env.out.write(`${resultLine(done.action)}\n`);
       return undefined;
     } catch (error) {
       throw error instanceof ActionError
-        ? await refusal(name, action, error, session)
-        : await refusedAtOnce(error, session);
+        ? await actionError(name, action, error, cluster)
+        : await admissionError(error, cluster);
     }
   });
   if (format !== undefined && after.length > 0) {
@@ -216,7 +216,7 @@ async function act(
   return code;
 }
 
-function told({
+function resultLine({
   metadata,
   spec,
   status,
@@ -255,9 +255,9 @@ function parametersOf(action: WorkflowActionVerb, flags: Flags): Partial<Workflo
   return undefined;
 }
 
-/** What admission says of an action is a refusal like any other; code 2 would mean that the command line is wrong. */
-async function refusedAtOnce(thrown: unknown, session: Session): Promise<unknown> {
-  const error = await clusterError(thrown, session);
+/** Reports a rejection by admission with exit code 1, because code 2 means that the command line is invalid. */
+async function admissionError(thrown: unknown, cluster: ClusterContext): Promise<unknown> {
+  const error = await clusterError(thrown, cluster);
   if (!(error instanceof CliError) || error.exitCode !== exitCodes.usage) return error;
   const { message, details, cause } = error;
   return new CliError(message, { details, cause, exitCode: exitCodes.failed });
@@ -272,11 +272,11 @@ const exitCodeOf: Readonly<Record<ActionError["code"], ExitCode>> = {
   Cancelled: exitCodes.interrupted,
 };
 
-async function refusal(
+async function actionError(
   name: string,
   verb: WorkflowActionVerb,
   error: ActionError,
-  session: Session,
+  cluster: ClusterContext,
 ): Promise<CliError> {
   const { code, reason, action } = error;
   const which = action === undefined ? "" : ` (WorkflowAction ${action})`;
@@ -285,7 +285,7 @@ async function refusal(
     code === "PermissionDenied"
       ? "Use --no-wait, or ask for permission to get and watch workflowactions."
       : code === "NotFound"
-        ? await nameAdvice(workflowRuns, name, session)
+        ? await nameAdvice(workflowRuns, name, cluster)
         : filledIn(adviceFor(reason), name, error);
   return new CliError(`${verb} of ${name}: ${why}${which}`, {
     exitCode: exitCodeOf[code],
@@ -294,7 +294,7 @@ async function refusal(
   });
 }
 
-/** The advice as a line that can be pasted, as far as the refusal tells what belongs into it. */
+/** Fills in the placeholders of the advice from the error, so that the user can paste the command. */
 function filledIn(advice: string | undefined, run: string, error: ActionError): string | undefined {
   return advice
     ?.replace("NAME", run)

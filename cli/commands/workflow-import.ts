@@ -35,12 +35,12 @@ async function run(paths: readonly string[], { namespace }: Flags, env: Environm
   const { manifests, problems, warnings } = await parseFiles(paths, namespace, env.files, "default", "kept");
   const notes = [...problems, ...warnings];
   const documents = manifests.map(({ file, resource, object }) => {
-    const { namespace: place, ...metadata } = object.metadata;
+    const { namespace: objectNamespace, ...metadata } = object.metadata;
     const own = {
       apiVersion: apiVersionOf(resource),
       kind: resource.kind,
       ...object,
-      metadata: { ...metadata, ...(namespace !== undefined && { namespace: place }) },
+      metadata: { ...metadata, ...(namespace !== undefined && { namespace: objectNamespace }) },
     };
     const comments = notes.filter((note) => note.file === file).map((note) => `# ${formatProblem(note)}\n`);
     return `${comments.join("")}${stringify(own, { lineWidth: 0, aliasDuplicateObjects: false })}`;

@@ -1,10 +1,10 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { followWorkflowRun } from "../cluster/follow-workflow.ts";
 import { neededRuntimes, requireRuntimes } from "../cluster/needed-runtimes.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster, type Session } from "../cluster/session.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { type Manifest, nameOf } from "../manifests/manifest.ts";
@@ -35,7 +35,7 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
     .option("--name <name>", "name of the WorkflowRun (default: a generated name)")
     .option("--follow", "show progress and step output, and exit with the result of the run")
     .action(async (name: string | undefined, flags: Flags) => {
-      end(await inCluster(flags, env, (session) => run(name, flags, session)));
+      end(await inCluster(flags, env, (cluster) => run(name, flags, cluster)));
     });
   withExamples(withClusterOptions(command), env, "workflow run", [
     [
@@ -46,7 +46,7 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
   ]);
 };
 
-async function run(name: string | undefined, flags: Flags, session: Session): Promise<ExitCode> {
+async function run(name: string | undefined, flags: Flags, cluster: ClusterContext): Promise<ExitCode> {
   const { filename: paths } = flags;
   if ((name === undefined) === (paths === undefined)) {
     const message = name === undefined ? "no Workflow specified" : "a Workflow name cannot be combined with --filename";
@@ -57,21 +57,21 @@ async function run(name: string | undefined, flags: Flags, session: Session): Pr
       advice: "Remove --workflow, because you already specified a Workflow by name.",
     });
   }
-  if (name !== undefined) return follow([await start(name, flags, session)], flags, session);
+  if (name !== undefined) return follow([await start(name, flags, cluster)], flags, cluster);
   if (flags.name !== undefined) {
     throw new CliError("--name cannot be combined with --filename", {
       advice: "To choose the name, add a WorkflowRun with that name to the file.",
     });
   }
-  return follow(await startFiles(paths ?? [], flags, session), flags, session);
+  return follow(await startFiles(paths ?? [], flags, cluster), flags, cluster);
 }
 
-async function start(workflow: string, { set, name }: Flags, session: Session): Promise<string> {
-  const { client, namespace } = session;
-  // A WorkflowRun of a Workflow that is not there would only fail.
+async function start(workflow: string, { set, name }: Flags, cluster: ClusterContext): Promise<string> {
+  const { client, namespace } = cluster;
+  // Check first, because a WorkflowRun for a missing Workflow would only fail.
   const found = await client.of(workflows).get({ name: workflow, namespace });
-  const needs = await neededRuntimes(found.spec.jobs, (used) => jobsOf(used, session));
-  await requireRuntimes(needs, new Set(), session);
+  const needs = await neededRuntimes(found.spec.jobs, (used) => jobsOf(used, cluster));
+  await requireRuntimes(needs, new Set(), cluster);
   const { typedInputs } = await import("../inputs/set-inputs.ts");
   const inputs = typedInputs(found, set ?? {});
   const metadata = { namespace, ...(name === undefined ? { generateName: `${workflow}-` } : { name }) };
@@ -85,8 +85,8 @@ async function start(workflow: string, { set, name }: Flags, session: Session): 
   return created.metadata.name;
 }
 
-/** The jobs of a Workflow; what cannot be read is not looked into. */
-async function jobsOf(workflow: string, { client, namespace }: Session): Promise<unknown> {
+/** Returns the jobs of a Workflow, or undefined if it cannot be read. */
+async function jobsOf(workflow: string, { client, namespace }: ClusterContext): Promise<unknown> {
   const found = await client
     .of(workflows)
     .get({ name: workflow, namespace })
@@ -94,8 +94,8 @@ async function jobsOf(workflow: string, { client, namespace }: Session): Promise
   return found?.spec.jobs;
 }
 
-async function startFiles(paths: readonly string[], flags: Flags, session: Session): Promise<string[]> {
-  const { client, namespace, env } = session;
+async function startFiles(paths: readonly string[], flags: Flags, cluster: ClusterContext): Promise<string[]> {
+  const { client, namespace, env } = cluster;
   const [{ withInputs }, { orderedPlan }, { readManifests }, { submit }] = await Promise.all([
     import("../inputs/set-inputs.ts"),
     import("../manifests/plan.ts"),
@@ -119,39 +119,39 @@ async function startFiles(paths: readonly string[], flags: Flags, session: Sessi
     );
   }
   for (const { object, manifest } of plan.executions) {
-    await requireRuntimesOf(object, ` of ${nameOf(manifest)}`, manifests, session);
+    await requireRuntimesOf(object, ` of ${nameOf(manifest)}`, manifests, cluster);
   }
   const created = await submit(plan, client, (text) => env.err.write(`${text}\n`));
   return created.workflowRuns.map(({ metadata }) => metadata.name);
 }
 
-/** Refuses a WorkflowRun of a file whose jobs would wait for Runtimes that are neither in the files nor in the cluster. */
+/** Rejects a WorkflowRun whose jobs require Runtimes that are in neither the files nor the cluster. */
 async function requireRuntimesOf(
   object: KubeObject,
   of: string,
   manifests: readonly Manifest[],
-  session: Session,
+  cluster: ClusterContext,
 ): Promise<void> {
-  const { namespace = session.namespace } = object.metadata;
-  const there = { ...session, namespace };
+  const { namespace = cluster.namespace } = object.metadata;
+  const inNamespace = { ...cluster, namespace };
   const held = manifests.filter((manifest) => manifest.object.metadata.namespace === namespace);
   const inFiles = ({ kind }: { kind: string }) => held.filter(({ resource }) => resource.kind === kind);
   const find = async (name: string): Promise<unknown> => {
     const own = inFiles(workflows).find((manifest) => manifest.object.metadata.name === name);
-    return own === undefined ? jobsOf(name, there) : member(own.object, "spec", "jobs");
+    return own === undefined ? jobsOf(name, inNamespace) : member(own.object, "spec", "jobs");
   };
   const name = member(object, "spec", "workflowRef", "name");
   const jobs = typeof name === "string" ? await find(name) : member(object, "spec", "jobs");
   const known = new Set(inFiles(runtimes).map((manifest) => manifest.object.metadata.name));
-  await requireRuntimes(await neededRuntimes(jobs, find), known, there, of);
+  await requireRuntimes(await neededRuntimes(jobs, find), known, inNamespace, of);
 }
 
-/** One after the other: what has ended meanwhile is shown at once. */
-async function follow(names: readonly string[], flags: Flags, session: Session): Promise<ExitCode> {
+/** Follows the runs one at a time. A run that has already finished is shown immediately. */
+async function follow(names: readonly string[], flags: Flags, cluster: ClusterContext): Promise<ExitCode> {
   let code: ExitCode = exitCodes.succeeded;
   for (const name of names) {
-    if (!flags.follow) session.env.out.write(`${name}\n`);
-    else if (code !== exitCodes.interrupted) code = (await followWorkflowRun(name, true, true, session)) || code;
+    if (!flags.follow) cluster.env.out.write(`${name}\n`);
+    else if (code !== exitCodes.interrupted) code = (await followWorkflowRun(name, true, true, cluster)) || code;
   }
   return code;
 }

@@ -3,14 +3,14 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
 import { renderTree } from "#sdk/workflows/tree.ts";
 import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
+import { inCluster } from "../cluster/context.ts";
 import { followWorkflowRun, orderOf } from "../cluster/follow-workflow.ts";
+import { forEachName } from "../cluster/for-each-name.ts";
 import { bareName } from "../cluster/object-name.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
-import { inCluster } from "../cluster/session.ts";
-import { forEachName } from "../cluster/several.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { formatHelp, parseFormat } from "../output/format.ts";
-import { type AddCommand, refuseOthers, withExamples } from "./command.ts";
+import { type AddCommand, rejectUnknownCommands, withExamples } from "./command.ts";
 import { getNamed } from "./get.ts";
 import { parsePhases } from "./list-options.ts";
 import { showList } from "./show-list.ts";
@@ -46,10 +46,10 @@ export const addWorkflow: AddCommand = (parent, env, end) => {
     addWorkflowActions,
   ])
     add(workflow, env, end);
-  refuseOthers(workflow, env, "workflow", elsewhere);
+  rejectUnknownCommands(workflow, env, "workflow", elsewhere);
 };
 
-/** What people look for among the commands of workflows, and where it is. */
+/** Subcommands that users commonly try, and what to use instead. */
 const elsewhere: Readonly<Record<string, string>> = {
   logs: "Use `krt logs workflowrun/NAME`.",
   describe: "Use `krt workflow get NAME` or `kubectl describe workflowrun NAME`.",
@@ -81,10 +81,10 @@ const addWorkflowList: AddCommand = (parent, env, end) => {
         allNamespaces: flags.allNamespaces === true,
       };
       const keep = filterOf(flags);
-      await inCluster(flags, env, (session) =>
+      await inCluster(flags, env, (cluster) =>
         flags.templates
-          ? showList(workflows, options, session)
-          : showList(workflowRuns, { ...options, ...(keep && { keep }) }, session),
+          ? showList(workflows, options, cluster)
+          : showList(workflowRuns, { ...options, ...(keep && { keep }) }, cluster),
       );
       end(exitCodes.succeeded);
     });
@@ -94,7 +94,7 @@ const addWorkflowList: AddCommand = (parent, env, end) => {
   ]);
 };
 
-/** WorkflowRuns have no selectable fields, so these filters are ours. */
+/** WorkflowRuns have no selectable fields, so these filters run on the client. */
 function filterOf({ phase, workflow }: ListFlags): ((run: WorkflowRun) => boolean) | undefined {
   if (phase === undefined && workflow === undefined) return undefined;
   const phases = phase === undefined ? undefined : parsePhases(phase, workflowRunPhases);
@@ -113,12 +113,12 @@ const addWorkflowGet: AddCommand = (parent, env, end) => {
     .action(async (names: string[], flags: ListFlags) => {
       const format = parseFormat(flags.output);
       end(
-        await inCluster(flags, env, (session) => {
-          if (flags.output !== undefined) return getNamed(workflowRuns, names, format, session);
-          return forEachName(workflowRuns, names, session, async (name) => {
-            const run = await session.client.of(workflowRuns).get({ name, namespace: session.namespace });
-            const order = await orderOf(run, session);
-            const used = await readUsedRuns(run, session);
+        await inCluster(flags, env, (cluster) => {
+          if (flags.output !== undefined) return getNamed(workflowRuns, names, format, cluster);
+          return forEachName(workflowRuns, names, cluster, async (name) => {
+            const run = await cluster.client.of(workflowRuns).get({ name, namespace: cluster.namespace });
+            const order = await orderOf(run, cluster);
+            const used = await readUsedRuns(run, cluster);
             const options = { now: env.clock.now(), color: env.out.color, used, ...(order && { order }) };
             const lines = renderTree(run, options);
             env.out.write(lines.map((line) => `${line}\n`).join(""));
@@ -141,8 +141,8 @@ const addWorkflowWatch: AddCommand = (parent, env, end) => {
     .option("--output", "also show the output of the steps")
     .action(async (name: string, flags: WatchFlags) => {
       end(
-        await inCluster(flags, env, (session) =>
-          followWorkflowRun(bareName(workflowRuns, name), flags.output === true, false, session),
+        await inCluster(flags, env, (cluster) =>
+          followWorkflowRun(bareName(workflowRuns, name), flags.output === true, false, cluster),
         ),
       );
     });

@@ -5,19 +5,19 @@ import { runPhases } from "#api/run-phases.ts";
 import { workflowRunPhases } from "#api/workflow-phases.ts";
 import { namespaces, pods } from "#kube/builtin.ts";
 import { pathOf, type ResourceType } from "#kube/resource.ts";
-import { inCluster } from "../cluster/session.ts";
+import { inCluster } from "../cluster/context.ts";
 import type { Environment } from "../environment.ts";
 import { kubeconfigOf, stateDirectory } from "../local/state-directory.ts";
 import type { Next, WordKind } from "./next.ts";
 import { shells } from "./scripts.ts";
 
-/** Longest time that a completion takes, in milliseconds: somebody waits for it with a finger on the key. */
-const patienceMs = 2000;
+/** A short timeout, because the user is waiting at the prompt. */
+const timeoutMs = 2000;
 
-/** Names in one answer; who has more types a few letters first. */
-const mostNames = 500;
+/** The maximum number of names to fetch. */
+const maxNames = 500;
 
-/** Names travel alone. */
+/** Requests only metadata, not full objects. */
 const accept = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
 
 const objects: Partial<Record<WordKind, readonly ResourceType<KubeObject>[]>> = {
@@ -42,7 +42,7 @@ const fixed: Partial<Record<WordKind, readonly string[]>> = {
   workflowRunPhase: workflowRunPhases,
 };
 
-/** All words that may stand next. Whatever is wrong with the cluster, a completion says nothing of it. */
+/** Returns all completions for the next word. Errors from the cluster are ignored. */
 export async function candidates({ words, kind, taken, cluster }: Next, env: Environment): Promise<string[]> {
   const named = kind === undefined ? [] : await namesOf(kind, cluster, env).catch(() => []);
   return [...named.filter((name) => !taken.includes(name)), ...words];
@@ -55,7 +55,7 @@ async function namesOf(kind: WordKind, cluster: Next["cluster"], env: Environmen
   const flags =
     kind === "pod" ? { kubeconfig: kubeconfigOf(stateDirectory(cluster.stateDir, env.variables)) } : cluster;
   const late = new AbortController();
-  const cancel = env.clock.after(patienceMs, () => late.abort());
+  const cancel = env.clock.after(timeoutMs, () => late.abort());
   try {
     return await inCluster(flags, env, async ({ client, namespace }) => {
       const lists = await Promise.all(
@@ -63,7 +63,7 @@ async function namesOf(kind: WordKind, cluster: Next["cluster"], env: Environmen
           client.transport.request<KubeList<KubeObject>>({
             method: "GET",
             path: pathOf(resource, { namespace }),
-            query: { limit: String(mostNames), fieldSelector: selectors[kind] },
+            query: { limit: String(maxNames), fieldSelector: selectors[kind] },
             accept,
             signal: late.signal,
           }),

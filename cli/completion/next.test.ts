@@ -48,7 +48,7 @@ test.each(Object.entries(kinds))("krt %s: a %s", (line, kind) => {
   expect(next(line).kind).toBe(kind);
 });
 
-test("where the names are asked for, and which stand there already", () => {
+test("completion knows the selected cluster and the names that are already given", () => {
   expect(next("wait a b -n team --kubeconfig=/x")).toMatchObject({
     taken: ["a", "b"],
     cluster: { namespace: "team", kubeconfig: "/x" },

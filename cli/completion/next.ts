@@ -1,7 +1,7 @@
 import type { Command } from "commander";
 import type { ClusterFlags } from "../cluster/options.ts";
 
-/** What a word may be. `file` is left to the shell; `free` is what nobody can know. */
+/** The kinds of word that can be completed. The shell completes `file`, and `free` has no completions. */
 export type WordKind =
   | "run"
   | "session"
@@ -20,7 +20,7 @@ export type WordKind =
   | "file"
   | "free";
 
-/** What the arguments of commands are, by the words of the command; the last one of a list stands for all that follow. */
+/** The kinds of each command's arguments. For a variadic argument, the last kind repeats. */
 export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
   run: ["free"],
   get: ["run"],
@@ -60,7 +60,7 @@ export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
 /** Commands that run a program, and the number of their arguments up to its name. Later words belong to that program. */
 const argumentsUpToProgram: Readonly<Record<string, number>> = { run: 1, "session exec": 2 };
 
-/** What the values of flags are; those that are not here are free. */
+/** The kinds of flag values. Flags that are not listed have no completions. */
 const flagKinds: Readonly<Record<string, WordKind>> = {
   "--namespace": "namespace",
   "--context": "context",
@@ -74,15 +74,15 @@ const flagKinds: Readonly<Record<string, WordKind>> = {
   "--state-dir": "file",
 };
 
-/** What may stand behind some words. */
+/** The possible completions for the next word. */
 export interface Next {
   /** Names of commands and flags. */
   readonly words: readonly string[];
-  /** What else, if anything. */
+  /** The kind of argument that is expected, if any. */
   readonly kind: WordKind | undefined;
-  /** Words that stand there already and do not come again. */
+  /** Arguments that are already on the command line and are not offered again. */
   readonly taken: readonly string[];
-  /** Which cluster the words choose. */
+  /** The cluster that the command line selects. */
   readonly cluster: ClusterFlags & { readonly stateDir?: string };
 }
 
@@ -97,7 +97,7 @@ export function nextOf(program: Command, before: readonly string[]): Next {
   const seen = new Set<string>();
   for (let at = 0; at < before.length; at++) {
     const word = before[at] ?? "";
-    // What follows is the program's that is run.
+    // The remaining words belong to the user's program.
     if (word === "--") return programArguments;
     if (word.startsWith("-")) {
       const [name, inline] = splitFlag(word);

@@ -1,4 +1,4 @@
-/** Each asks `krt __complete` for the words that may stand next; where there are none the shell completes names of files. */
+/** Each script gets its completions from `krt __complete`, and falls back to file names if there are none. */
 export const completionScripts: Readonly<Record<string, string>> = {
   bash: `# eval "$(krt completion bash)"
 _krt_complete() {

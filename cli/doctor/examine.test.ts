@@ -68,7 +68,7 @@ test.each<[typeof sound, string[]]>([
   ],
   [{ "/leases": lease(30_000) }, ["warning clocks: node n1 is 30 s ahead of this machine"]],
   [{ "/leases": lease(-60_000) }, ["warning clocks: node n1 is 60 s behind this machine, or down"]],
-])("what is wrong is found, with an advice: %j", async (change, expected) => {
+])("each problem is reported with advice: %j", async (change, expected) => {
   expect(await findings(change)).toEqual(expected);
 });
 

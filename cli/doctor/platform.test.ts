@@ -3,7 +3,7 @@ import { systemRandom } from "#kube/system.ts";
 import { loopbackCertificate } from "#tls/certificate.ts";
 import { certificateFindings } from "./platform.ts";
 
-test("a certificate is warned of in its last 30 days, and broken after them or when it is none", () => {
+test("a certificate gets a warning in its last 30 days, and is broken if it is expired or invalid", () => {
   const made = Date.UTC(2026, 0);
   const { cert } = loopbackCertificate(made, systemRandom);
   const levels = (pem: string, day: number) =>

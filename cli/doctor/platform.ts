@@ -1,37 +1,37 @@
-/** Checks of what the chart installs, and of the cluster below it. */
+/** Checks for the components that the Helm chart installs, and for the underlying cluster. */
 import { X509Certificate } from "node:crypto";
 import { labels } from "#api/labels.ts";
 import type { Condition, ObjectMeta } from "#api/meta.ts";
 import { parseTime } from "#api/time.ts";
 import { conditionOf, leases, type PodTemplateSpec, secrets } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { broken, type Check, type Finding, fine, list, orFine, type Patient, read, warning } from "./finding.ts";
+import { broken, type Check, type CheckContext, type Finding, fine, list, orFine, read, warning } from "./finding.ts";
 
 interface Deployment {
   readonly spec: { readonly replicas: number; readonly template: PodTemplateSpec };
   readonly status: { readonly readyReplicas?: number };
 }
 
-export const deployments = (patient: Patient): Promise<(Deployment & { metadata: ObjectMeta })[]> =>
-  list<Deployment>(patient, "/apis/apps/v1/deployments", `${labels.partOf}=kruntimes`);
+export const deployments = (context: CheckContext): Promise<(Deployment & { metadata: ObjectMeta })[]> =>
+  list<Deployment>(context, "/apis/apps/v1/deployments", `${labels.partOf}=kruntimes`);
 
-export const versions: Check = async (patient) => {
-  const { gitVersion, minor } = await read<{ gitVersion: string; minor: string }>(patient, "/version");
+export const versions: Check = async (context) => {
+  const { gitVersion, minor } = await read<{ gitVersion: string; minor: string }>(context, "/version");
   if (Number.parseInt(minor, 10) < 32)
     return [broken(`Kubernetes ${gitVersion} is too old`, "Upgrade the cluster to Kubernetes 1.32 or newer.")];
   const installed = new Set(
-    (await deployments(patient)).map(({ metadata }) => metadata.labels?.["app.kubernetes.io/version"]),
+    (await deployments(context)).map(({ metadata }) => metadata.labels?.["app.kubernetes.io/version"]),
   );
-  const text = `Kubernetes ${gitVersion}, kruntimes ${[...installed].join(" and ") || "none"}, krt ${patient.version}`;
+  const text = `Kubernetes ${gitVersion}, kruntimes ${[...installed].join(" and ") || "none"}, krt ${context.version}`;
   return [
-    [...installed].every((one) => one === patient.version)
+    [...installed].every((one) => one === context.version)
       ? fine(text)
       : warning(text, "Use the version of krt that matches the kruntimes installation."),
   ];
 };
 
-export const components: Check = async (patient) => {
-  const all = await deployments(patient);
+export const components: Check = async (context) => {
+  const all = await deployments(context);
   const names = all.map(({ metadata }) => metadata.labels?.[labels.component]);
   const missing = ["scheduler", "controller", "webhook"].filter((name) => !names.includes(name));
   const findings = missing.map((name) =>
@@ -59,12 +59,12 @@ export const components: Check = async (patient) => {
   return orFine(findings, `${names.join(", ")} are ready`);
 };
 
-export const apiServices: Check = (patient) =>
+export const apiServices: Check = (context) =>
   Promise.all(
     ["logs", "sessions"].map(async (group) => {
       const name = `v1alpha1.${group}.kruntimes.io`;
       const found = await orNothing(
-        read<{ status: { conditions?: Condition[] } }>(patient, `/apis/apiregistration.k8s.io/v1/apiservices/${name}`),
+        read<{ status: { conditions?: Condition[] } }>(context, `/apis/apiregistration.k8s.io/v1/apiservices/${name}`),
       );
       if (found === undefined)
         return warning(
@@ -80,20 +80,20 @@ export const apiServices: Check = (patient) =>
     }),
   );
 
-/** As early as the components warn by themselves. */
+/** Matches the point at which the components start logging their own warnings. */
 const warningDays = 30;
 
-export const certificates: Check = async (patient) => {
+export const certificates: Check = async (context) => {
   const findings: Finding[] = [];
   for (const {
     metadata: { namespace },
     spec,
-  } of await deployments(patient)) {
+  } of await deployments(context)) {
     const name = spec.template.spec.volumes?.find((volume) => volume.name === "tls")?.secret?.secretName;
     if (name === undefined) continue;
-    const pem = (await orNothing(patient.client.of(secrets).get({ namespace, name })))?.data?.["tls.crt"];
+    const pem = (await orNothing(context.client.of(secrets).get({ namespace, name })))?.data?.["tls.crt"];
     findings.push(
-      ...certificateFindings(`Secret ${namespace}/${name}`, Buffer.from(pem ?? "", "base64"), patient.clock.now()),
+      ...certificateFindings(`Secret ${namespace}/${name}`, Buffer.from(pem ?? "", "base64"), context.clock.now()),
     );
   }
   return orFine(findings, `no certificate expires within ${warningDays} days`);

@@ -19,8 +19,8 @@ interface Role {
 /** The components through which a client can connect to a session. */
 const entryPoints: readonly (string | undefined)[] = ["run-extension-api", "gateway"];
 
-export const sessionRoles: Check = async (patient) => {
-  const servers = (await deployments(patient)).filter(({ metadata }) =>
+export const sessionRoles: Check = async (context) => {
+  const servers = (await deployments(context)).filter(({ metadata }) =>
     entryPoints.includes(metadata.labels?.[labels.component]),
   );
   if (servers.length === 0) return [];
@@ -30,10 +30,10 @@ export const sessionRoles: Check = async (patient) => {
   if (requiresCreate) return [fine("connecting requires the verb create")];
 
   const rbac = "/apis/rbac.authorization.k8s.io/v1";
-  const scope = patient.only === undefined ? "" : `/namespaces/${patient.only}`;
+  const scope = context.only === undefined ? "" : `/namespaces/${context.only}`;
   const roles = [
-    ...(await list<Role>(patient, `${rbac}/clusterroles`)),
-    ...(await list<Role>(patient, `${rbac}${scope}/roles`)),
+    ...(await list<Role>(context, `${rbac}/clusterroles`)),
+    ...(await list<Role>(context, `${rbac}${scope}/roles`)),
   ];
   const findings = roles
     .filter((role) => isAffected(role) && !isControlPlaneRole(role))

@@ -1,4 +1,4 @@
-/** Checks of whether work can be done, which hold for a local cluster, too. */
+/** Checks that the cluster can execute Runs. They also apply to a local cluster. */
 import { kinds as known } from "#api/crd/kinds.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { apiVersion } from "#api/labels.ts";
@@ -7,10 +7,10 @@ import { conditionOf, secrets } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { StatusError } from "#kube/transport.ts";
-import { broken, type Check, type Finding, fine, orFine, type Patient, read, warning } from "./finding.ts";
+import { broken, type Check, type CheckContext, type Finding, fine, orFine, read, warning } from "./finding.ts";
 
-export const kinds: Check = async (patient) => {
-  const served = await orNothing(read<{ resources: { kind: string }[] }>(patient, `/apis/${apiVersion}`));
+export const kinds: Check = async (context) => {
+  const served = await orNothing(read<{ resources: { kind: string }[] }>(context, `/apis/${apiVersion}`));
   const missing = Object.keys(known).filter((kind) => !served?.resources.some((one) => one.kind === kind));
   return [
     missing.length === 0
@@ -22,7 +22,7 @@ export const kinds: Check = async (patient) => {
   ];
 };
 
-/** Rehearses a Run that only the webhook refuses: so it is known to be asked, whatever its failurePolicy. */
+/** Dry-runs a Run that only the webhook rejects. This proves that the webhook is called, whatever its failurePolicy. */
 export const webhook: Check = async ({ client, namespace }) => {
   const spec = {
     runtime: "doctor",
@@ -40,11 +40,11 @@ export const webhook: Check = async ({ client, namespace }) => {
   }
 };
 
-const allRuntimes = async ({ client, only }: Patient) =>
+const allRuntimes = async ({ client, only }: CheckContext) =>
   (await listAll(client.of(runtimes), { namespace: only })).items;
 
-export const pools: Check = async (patient) => {
-  const all = await allRuntimes(patient);
+export const pools: Check = async (context) => {
+  const all = await allRuntimes(context);
   if (all.length === 0)
     return [
       warning(
@@ -63,21 +63,21 @@ export const pools: Check = async (patient) => {
   return orFine(findings, `${all.length} available`);
 };
 
-export const storage: Check = async (patient) => {
+export const storage: Check = async (context) => {
   const findings: Finding[] = [];
-  for (const runtime of await allRuntimes(patient)) findings.push(...(await storeFindings(patient, runtime)));
+  for (const runtime of await allRuntimes(context)) findings.push(...(await storeFindings(context, runtime)));
   return orFine(findings, "all PersistentVolumeClaims and Secrets for artifact stores exist");
 };
 
 async function storeFindings(
-  patient: Patient,
+  context: CheckContext,
   { metadata: { namespace, name }, spec, status }: Runtime,
 ): Promise<Finding[]> {
   const { filesystem, s3 } = spec.artifactStore ?? {};
   const of = `of Runtime ${namespace}/${name}`;
   if (s3?.credentialsSecretName !== undefined) {
     const { data } =
-      (await orNothing(patient.client.of(secrets).get({ namespace, name: s3.credentialsSecretName }))) ?? {};
+      (await orNothing(context.client.of(secrets).get({ namespace, name: s3.credentialsSecretName }))) ?? {};
     if (data?.AWS_ACCESS_KEY_ID && data.AWS_SECRET_ACCESS_KEY) return [];
     return [
       broken(
@@ -89,7 +89,7 @@ async function storeFindings(
   if (filesystem === undefined) return [];
   const claim = filesystem.volumeClaimName;
   const found = await orNothing(
-    read<{ status?: { phase?: string } }>(patient, `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${claim}`),
+    read<{ status?: { phase?: string } }>(context, `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${claim}`),
   );
   if (found === undefined)
     return [
@@ -99,7 +99,7 @@ async function storeFindings(
       ),
     ];
   const { phase = "Bound" } = found.status ?? {};
-  // A Pod that is ready has mounted it, whatever the claim says: a local cluster binds none.
+  // A ready Pod has mounted the claim, whatever its phase. A local cluster never binds claims.
   return phase === "Bound" || (status?.readyReplicas ?? 0) > 0
     ? []
     : [warning(`PersistentVolumeClaim ${claim} ${of} is ${phase}`, `kubectl -n ${namespace} describe pvc ${claim}`)];

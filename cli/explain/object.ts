@@ -8,7 +8,7 @@ import type { ClientContext } from "#sdk/context.ts";
 import { renderTree } from "#sdk/workflows/tree.ts";
 import { kindCalled } from "../cluster/object-name.ts";
 import { CliError } from "../errors.ts";
-import { chartLines, type Explained, standingLines } from "./state.ts";
+import { type Explained, statechartLines, statusLines } from "./state.ts";
 
 const kinds = [
   runs,
@@ -18,10 +18,10 @@ const kinds = [
   workflowActions,
 ] as readonly ResourceType<Explained>[];
 
-/** Of the Runs that a workflow waits for; more would say the same. */
+/** The maximum number of pending Runs to explain for a workflow. More would repeat the same information. */
 const maxRuns = 3;
 
-/** @throws CliError for a word that names no kind with something to explain */
+/** @throws CliError if the word is not a kind that can be explained */
 export function explainedKind(word: string): ResourceType<Explained> {
   const found = kinds.find(({ kind }) => kind === kindCalled(word));
   if (found !== undefined) return found;
@@ -30,36 +30,36 @@ export function explainedKind(word: string): ResourceType<Explained> {
   });
 }
 
-/** An object, then what it waits for, down to the Runtime, then its chart. */
+/** Describes an object, then the objects that it is waiting for down to the Runtime, and then its statechart. */
 export async function objectLines(
   resource: ResourceType<Explained>,
   name: string,
-  place: ClientContext,
+  context: ClientContext,
 ): Promise<string[]> {
-  const { client, namespace, clock } = place;
+  const { client, namespace, clock } = context;
   const object = await client.of(resource).get({ namespace, name });
   const tree =
     resource.kind === workflowRuns.kind ? renderTree(object as WorkflowRun, { now: clock.now() }).slice(1) : [];
-  // The same Runtime may be behind several Runs.
-  const behind = new Set(await causes(resource.kind, object, place));
+  // Several Runs may be waiting for the same Runtime.
+  const blockers = new Set(await causes(resource.kind, object, context));
   const parts = [
-    [...standingLines(resource.kind, object, clock.now()), ...tree].join("\n"),
-    ...behind,
-    chartLines(resource.kind, object).join("\n"),
+    [...statusLines(resource.kind, object, clock.now()), ...tree].join("\n"),
+    ...blockers,
+    statechartLines(resource.kind, object).join("\n"),
   ];
   return parts.filter(Boolean).join("\n\n").split("\n");
 }
 
-/** A paragraph for each object that this one waits for. What is not there, or may not be read, is left out. */
-async function causes(kind: string, object: Explained, place: ClientContext): Promise<string[]> {
-  const { client, namespace, clock } = place;
-  const told = async (of: string, found: Promise<readonly Explained[]>) => {
+/** Returns a paragraph for each object that this one is waiting for. Skips objects that are missing or cannot be read. */
+async function causes(kind: string, object: Explained, context: ClientContext): Promise<string[]> {
+  const { client, namespace, clock } = context;
+  const explainAll = async (of: string, found: Promise<readonly Explained[]>) => {
     const all = await found.catch((error: unknown) =>
       isNotFound(error) || isForbidden(error) ? [] : Promise.reject(error),
     );
     return (
       await Promise.all(
-        all.map(async (one) => [standingLines(of, one, clock.now()).join("\n"), ...(await causes(of, one, place))]),
+        all.map(async (one) => [statusLines(of, one, clock.now()).join("\n"), ...(await causes(of, one, context))]),
       )
     ).flat();
   };
@@ -70,7 +70,7 @@ async function causes(kind: string, object: Explained, place: ClientContext): Pr
       fieldSelector: "status.phase=Pending",
       limit: maxRuns,
     };
-    return told(
+    return explainAll(
       runs.kind,
       client
         .of(runs as ResourceType<Explained>)
@@ -82,5 +82,8 @@ async function causes(kind: string, object: Explained, place: ClientContext): Pr
     return [];
   const { runtime, workspace } = (object as Run).spec;
   const [resource, name] = workspace === undefined ? [runtimes, runtime] : [persistentWorkspaces, workspace.name];
-  return told(resource.kind, Promise.all([client.of(resource as ResourceType<Explained>).get({ namespace, name })]));
+  return explainAll(
+    resource.kind,
+    Promise.all([client.of(resource as ResourceType<Explained>).get({ namespace, name })]),
+  );
 }

@@ -6,7 +6,7 @@ import { lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { nextMoves, passedStates } from "#machines/lib/reach.ts";
 
-/** What all our kinds may say of themselves. */
+/** The status fields that the kruntimes kinds have in common. */
 export interface Explained extends KubeObject {
   readonly status?: {
     readonly phase?: string;
@@ -18,16 +18,16 @@ export interface Explained extends KubeObject {
   };
 }
 
-/** Conditions that tell of trouble by being true; all others do by being false. */
+/** Conditions that indicate a problem when they are true. Other conditions indicate a problem when they are false. */
 const troubleWhenTrue = /^(Degraded|Progressing|Suspended|Failed)$/;
-/** Conditions that are no trouble either way. */
+/** Conditions that never indicate a problem. */
 const neutral = /^(InUse|Finished|Completed?|Succeeded)$/;
 
 const adviceOn = (reason: string | undefined) =>
   reason !== undefined && Object.hasOwn(reasons, reason) ? [`  What to do: ${reasons[reason as Reason].advice}`] : [];
 
-/** Where an object stands, since when, why, and what to do. @param now milliseconds since the epoch */
-export function standingLines(kind: string, { metadata, status = {} }: Explained, now: number): string[] {
+/** Describes an object's state, with times, reasons and advice. @param now milliseconds since the epoch */
+export function statusLines(kind: string, { metadata, status = {} }: Explained, now: number): string[] {
   const ago = (time: string | undefined) =>
     `${formatDuration(1000 * Math.max(0, Math.round((now - (parseTime(time) ?? now)) / 1000)))} ago`;
   const { reason, message, conditions = [] } = status;
@@ -60,8 +60,8 @@ export function standingLines(kind: string, { metadata, status = {} }: Explained
   ];
 }
 
-/** Its chart: the states that it must have passed, and who can send which event next. Nothing for a kind without one. */
-export function chartLines(kind: string, { status }: Explained): string[] {
+/** Describes the states that the object has passed through and its possible next transitions. Empty if the kind has no statechart. */
+export function statechartLines(kind: string, { status }: Explained): string[] {
   const chart = lifecycles.find(({ persistence }) => persistence?.kind === kind && persistence.path === "");
   if (chart?.persistence === undefined) return [];
   const model = describe(chart.machine);

@@ -20,7 +20,7 @@ const saidBy = (work: () => unknown): unknown => {
   }
 };
 
-test("texts of the command line become what the Workflow declares, and defaults stay with the cluster", () => {
+test("--set values are converted to the declared types, and defaults are left to the cluster", () => {
   expect(typedInputs(release, { version: "1.20", count: "3", dry: "true", level: "high" })).toEqual({
     version: "1.20",
     count: 3,
@@ -30,7 +30,7 @@ test("texts of the command line become what the Workflow declares, and defaults 
   expect(typedInputs(release, { version: "1" })).toEqual({ version: "1" });
 });
 
-test("what does not fit is told at once", () => {
+test("all invalid inputs are reported together", () => {
   expect(saidBy(() => typedInputs(release, { versoin: "1", count: "many", level: "middle" }))).toEqual([
     "krt: invalid inputs for Workflow release",
     '     versoin: Workflow release has no input "versoin". Its inputs: version, count, dry and level.',
@@ -48,7 +48,7 @@ metadata: { uid: "uid",name: ci-1}
 spec: {workflowRef: {name: ci}, inputs: {count: 1, who: x}}
 `;
 
-test("a Workflow of a file gets them, and a WorkflowRun of the file beside its own", () => {
+test("--set applies to a Workflow in a file, and is merged with a WorkflowRun's inputs", () => {
   const inputsOf = (...documents: string[]) =>
     withInputs(planOf(manifestsOf(joined(runtime, declared, ...documents))), { count: "2" }).executions.map(
       ({ object }) => (object.spec as { inputs?: unknown }).inputs,
@@ -57,7 +57,7 @@ test("a Workflow of a file gets them, and a WorkflowRun of the file beside its o
   expect(inputsOf(inFile)).toEqual([{ count: 2, who: "x" }]);
 });
 
-test("files without a Workflow have nobody to give them to", () => {
+test("--set is rejected if the files run no Workflow", () => {
   const inline = `apiVersion: kruntimes.io/v1alpha1
 kind: WorkflowRun
 metadata: { uid: "uid",name: one}

@@ -8,14 +8,14 @@ import { CliError } from "../errors.ts";
 import { member } from "../manifests/members.ts";
 import type { Execution, Plan } from "../manifests/plan.ts";
 
-/** `NAME=VALUE` of the command line. */
+/** The `NAME=VALUE` pairs from the command line. */
 export type Given = Readonly<Record<string, string>>;
 
 /**
- * The given texts as the Workflow declares its inputs: numbers and truth values as such.
+ * Converts the given strings to the input types that the Workflow declares, such as numbers and booleans.
  *
- * @param before inputs that are there already, e.g. in the file; what is given wins
- * @throws CliError naming everything that does not fit
+ * @param before existing inputs, e.g. from the file; the given values override them
+ * @throws CliError that lists every invalid input
  */
 export function typedInputs(
   { metadata, spec }: Pick<Workflow, "metadata" | "spec">,
@@ -40,9 +40,9 @@ export function typedInputs(
 }
 
 /**
- * A plan whose WorkflowRuns get the given inputs.
+ * Returns the plan with the given inputs set on its WorkflowRuns.
  *
- * @throws CliError when no WorkflowRun of a Workflow of the files is there to get them, or they do not fit
+ * @throws CliError if no WorkflowRun refers to a Workflow in the files, or if an input is invalid
  */
 export function withInputs(plan: Plan, given: Given): Plan {
   if (Object.keys(given).length === 0) return plan;
@@ -69,6 +69,6 @@ function workflowOf(plan: Plan, { object }: Execution & { kind: "WorkflowRun" })
       manifest.object.metadata.name === name &&
       manifest.object.metadata.namespace === object.metadata.namespace,
   );
-  // The API server judges its form; declarations that are wrong there are refused by it.
+  // The API server validates the Workflow later, and rejects invalid input declarations.
   return found?.object as unknown as Workflow | undefined;
 }

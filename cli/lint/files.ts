@@ -2,19 +2,19 @@ import type { Environment } from "../environment.ts";
 import { parseFiles } from "../manifests/read.ts";
 import { type Finding, lint } from "./lint.ts";
 import { ordered } from "./report.ts";
-import { judge } from "./server.ts";
+import { validationServer } from "./server.ts";
 
 export interface Linted {
-  /** In the order in which a reader meets them. */
+  /** Sorted by file and position. */
   readonly findings: readonly Finding[];
   /** Objects that could be read. */
   readonly objects: number;
-  /** A line of a file, from 1; empty where nobody knows it. */
+  /** Returns a line of a file, counting from 1, or an empty string if it is not available. */
   line(file: string, number: number): string;
 }
 
 /**
- * Reads files and judges what they hold.
+ * Reads files and validates their contents.
  * @throws CliError when a file cannot be read
  */
 export async function lintFiles(
@@ -30,13 +30,13 @@ export async function lintFiles(
     ...problems.map((problem): Finding => ({ ...problem, severity: "error" })),
     ...warnings.map((problem): Finding => ({ ...problem, severity: "warning" })),
   ];
-  const server = judge(clock, random);
+  const server = validationServer(clock, random);
   try {
-    // What the translation of a GitHub workflow has refused, the compiler refuses again in what became of it.
+    // The compiler repeats errors that the translation of a GitHub workflow has already reported.
     const isKnown = ({ file, message }: Finding) =>
       problems.some((one) => one.file === file && message.includes(one.message.replace(/^\S+: /, ": ")));
-    const judged = (await lint(manifests, server.client)).filter((finding) => !isKnown(finding));
-    const findings = ordered([...broken, ...judged]);
+    const validated = (await lint(manifests, server.client)).filter((finding) => !isKnown(finding));
+    const findings = ordered([...broken, ...validated]);
     const line = (file: string, number: number) => manifests.find((one) => one.file === file)?.line(number) ?? "";
     return { findings, objects: manifests.length, line };
   } finally {

@@ -4,7 +4,7 @@ import { fakeEnvironment, fakeFiles } from "../testing/fake-environment.ts";
 import { joined, runtime } from "../testing/manifests.ts";
 
 /** What lint says to a Workflow with these lines in its spec, its job and its step: each problem from its field on. */
-async function saidOf({ spec = "", job = "", step = "" }: { spec?: string; job?: string; step?: string }) {
+async function lintWith({ spec = "", job = "", step = "" }: { spec?: string; job?: string; step?: string }) {
   const indented = (text: string, by: number) =>
     text
       .split("\n")
@@ -25,11 +25,11 @@ ${indented(job, 6)}
   const { env, out, err } = fakeEnvironment(fakeFiles({ "ci.yaml": joined(runtime, text) }));
   const code = await runCommand(["workflow", "lint", "ci.yaml"], env);
   const lines = out.text.split("\n").filter((line) => /^ci\.yaml:/.test(line) && !line.includes(": warning: "));
-  return { code, said: lines.map((line) => line.replace(/^ci\.yaml:\d+:\d+: Workflow ci: /, "")), err: err.text };
+  return { code, messages: lines.map((line) => line.replace(/^ci\.yaml:\d+:\d+: Workflow ci: /, "")), err: err.text };
 }
 
 /** Keys and forms that people bring along from GitHub Actions, and words of what they are told. */
-const habits: Record<string, [place: Parameters<typeof saidOf>[0], said: RegExp]> = {
+const habits: Record<string, [snippets: Parameters<typeof lintWith>[0], messages: RegExp]> = {
   on: [{ spec: "on: [push]" }, /^spec\.on\.push: .*create a WorkflowRun/],
   permissions: [{ spec: "permissions: {contents: read}" }, /^spec\.permissions: not supported\. .*no identity/],
   "permissions of a job": [{ job: "permissions: write-all" }, /build\.permissions: not supported/],
@@ -66,19 +66,19 @@ const habits: Record<string, [place: Parameters<typeof saidOf>[0], said: RegExp]
   ],
 };
 
-test.each(Object.entries(habits))("%s", async (_, [place, said]) => {
-  const found = await saidOf(place);
-  expect(found.said).toEqual([expect.stringMatching(said)]);
+test.each(Object.entries(habits))("%s", async (_, [snippets, messages]) => {
+  const found = await lintWith(snippets);
+  expect(found.messages).toEqual([expect.stringMatching(messages)]);
   expect(found.code).toBe(2);
 });
 
-test("what both have is accepted", async () => {
-  const found = await saidOf({
+test("syntax that GitHub and kruntimes share is accepted", async () => {
+  const found = await lintWith({
     spec: "env: {PORT: 8080}",
     job: "needs: [before]\nif: ${{ !cancelled() }}\nenv: {A: true}",
     step: "if: failure()\nshell: bash\ncontinue-on-error: true",
   });
-  expect(found).toMatchObject({ code: 0, said: [] });
+  expect(found).toMatchObject({ code: 0, messages: [] });
 });
 
 test.each([
@@ -98,6 +98,6 @@ test.each([
   { step: "name: Run tests" },
   { step: "working-directory: x" },
   { step: "timeout-minutes: 5" },
-])("%j is accepted", async (place) => {
-  expect(await saidOf(place)).toMatchObject({ code: 0, said: [] });
+])("%j is accepted", async (snippets) => {
+  expect(await lintWith(snippets)).toMatchObject({ code: 0, messages: [] });
 });

@@ -12,7 +12,7 @@ async function lint(files: Record<string, string>, ...argv: string[]) {
 
 const header = "apiVersion: kruntimes.io/v1alpha1";
 
-test("a file that is in order", async () => {
+test("a valid file has no findings", async () => {
   expect(await lint({ "ci.yaml": joined(runtime, workflow) })).toEqual({
     code: 0,
     out: "",
@@ -111,7 +111,7 @@ test.each(Object.entries(cases))("%s", async (_, { text, want }) => {
   expect(code).toBe(2);
 });
 
-test("names that are in none of the files are warnings: a cluster may have them", async () => {
+test("undefined names are warnings, because they may exist in the cluster", async () => {
   const { code, out, err } = await lint({ "ci.yaml": workflow });
   expect(
     out,
@@ -122,7 +122,7 @@ test("names that are in none of the files are warnings: a cluster may have them"
   expect({ code, err }).toEqual({ code: 0, err: "1 object: 1 warning\n" });
 });
 
-test("a value that stands unquoted is told, unless it never has a space or is to be several words", async () => {
+test("an unquoted value is reported, unless it cannot contain spaces or is meant to be split", async () => {
   const jobs = `  jobs:
     find: {runs-on: bash, outputs: {files: x}, steps: [{name: s, run: x}]}
     each:
@@ -145,7 +145,7 @@ test("a value that stands unquoted is told, unless it never has a space or is to
   ]);
 });
 
-test("data for programs", async () => {
+test("findings can be printed as JSON", async () => {
   const { code, out } = await lint(
     { "ci.yaml": joined(runtime, workflow.replace("run: make", "rnu: make")) },
     "ci.yaml",
@@ -169,7 +169,7 @@ test("data for programs", async () => {
   });
 });
 
-test("everything that is wrong in several files is told at once, in the order of the files", async () => {
+test("problems in several files are reported together, in file order", async () => {
   const { out } = await lint({
     "a.yaml": `${header}\nkind: Workflw\nmetadata: {name: x}\n`,
     "b.yaml": joined(runtime, workflow.replace("runs-on: bash", "runs-on: bash\n      needs: [build, other]")),
@@ -181,7 +181,7 @@ test("everything that is wrong in several files is told at once, in the order of
   ]);
 });
 
-test("what stands twice is told once", async () => {
+test("a duplicate object is reported once", async () => {
   const { out } = await lint({ "ci.yaml": joined(runtime, workflow, workflow) });
   expect(out.split("\n").filter((line) => /^\S/.test(line))).toEqual([
     "ci.yaml:19:12: Workflow ci is already defined at ci.yaml:9. Rename or remove one of them.",
@@ -194,13 +194,13 @@ const directories = readdirSync(examples, { withFileTypes: true }).filter(
   (entry) => entry.isDirectory() && entry.name !== "workspace-permissions",
 );
 
-test.each(directories.map(({ name }) => name))("the example %s is in order", async (name) => {
+test.each(directories.map(({ name }) => name))("the example %s is valid", async (name) => {
   const files = readdirSync(new URL(name, examples)).filter((file) => file.endsWith(".yaml"));
   const texts = files.map((file) => [file, readFileSync(new URL(`${name}/${file}`, examples), "utf8")]);
   expect(await lint(Object.fromEntries(texts))).toMatchObject({ code: 0, out: "" });
 });
 
-test("another format is refused", async () => {
+test("an unsupported output format is rejected", async () => {
   expect(await lint({ "ci.yaml": workflow }, "ci.yaml", "-o", "yaml")).toEqual({
     code: 2,
     out: "",

@@ -15,17 +15,17 @@ import { rankOf } from "../manifests/kinds.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import type { Problem } from "../manifests/problem.ts";
 import { missingReferences } from "../manifests/references.ts";
-import { fieldProblem, refusalProblems } from "../manifests/refusal.ts";
+import { fieldProblem, rejectionProblems } from "../manifests/rejection.ts";
 
-/** Something that lint found. Warnings are about what the files cannot tell: names that another place may know. */
+/** A lint result. Warnings cover things that the files cannot settle, such as names that may exist in the cluster. */
 export interface Finding extends Problem {
   readonly severity: "error" | "warning";
 }
 
 /**
- * Judges manifests as a cluster would that holds nothing else, and their workflows with everything that the files have for them.
+ * Validates manifests as an otherwise empty cluster would, and checks each workflow against the other objects in the files.
  *
- * @param client of an empty cluster, which is filled with what is in order
+ * @param client a client for an empty cluster, in which the valid objects are created
  */
 export async function lint(manifests: readonly Manifest[], client: Client): Promise<Finding[]> {
   const errors: Problem[] = [];
@@ -37,7 +37,7 @@ export async function lint(manifests: readonly Manifest[], client: Client): Prom
   }
   for (const manifest of sound) errors.push(...together(manifest, sound));
   const doubts = sound.flatMap((manifest) => doubtful(manifest, sound));
-  // What is refused is there all the same: it is not missing as well.
+  // A rejected object is still defined, so references to it are not reported as missing.
   const warnings = missingReferences(manifests).filter(
     (missing) => !errors.some((error) => error.file === missing.file && error.line === missing.line),
   );
@@ -59,8 +59,8 @@ async function refusals(manifest: Manifest, client: Client): Promise<Problem[]> 
     await client.of(resource).create(object, { fieldValidation: "Strict" });
     return [];
   } catch (error) {
-    // A namespace was made for an object in it; what stands twice was found when the files were read.
-    return isAlreadyExists(error) ? [] : refusalProblems(manifest, error);
+    // The namespace may have been created for an earlier object. Duplicates were reported when the files were read.
+    return isAlreadyExists(error) ? [] : rejectionProblems(manifest, error);
   }
 }
 
@@ -69,7 +69,7 @@ function ifThere(error: unknown): undefined {
   return undefined;
 }
 
-/** What is wrong between a workflow and the Actions, Workflows and Runtimes of the files; by itself it is sound. */
+/** Checks a workflow that is valid in isolation against the Actions, Workflows and Runtimes in the files. */
 function together(manifest: Manifest, all: readonly Manifest[]): Problem[] {
   const { resource, object } = manifest;
   const where = whereIn(all, object.metadata.namespace);
@@ -81,7 +81,7 @@ function together(manifest: Manifest, all: readonly Manifest[]): Problem[] {
   return errors().map((error) => fieldProblem(manifest, error));
 }
 
-/** What is in order, and perhaps not what its author means. */
+/** Finds constructs that are valid, but may not do what the author intended. */
 function doubtful(manifest: Manifest, all: readonly Manifest[]): Problem[] {
   const { resource, object } = manifest;
   if (resource.kind !== workflows.kind && resource.kind !== workflowRuns.kind) return [];
@@ -94,7 +94,7 @@ function doubtful(manifest: Manifest, all: readonly Manifest[]): Problem[] {
 }
 
 function whereIn(all: readonly Manifest[], namespace: string | undefined): Where {
-  // They are accepted by the server, so they have the form of their kinds.
+  // The server has accepted these objects, so they match their types.
   const of = <T>(kind: string) =>
     all
       .filter(({ resource, object }) => resource.kind === kind && object.metadata.namespace === namespace)

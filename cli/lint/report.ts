@@ -2,7 +2,7 @@ import { cut } from "#sdk/text.ts";
 import { formatProblem } from "../manifests/problem.ts";
 import type { Finding } from "./lint.ts";
 
-/** In the order in which a reader meets them; what stands twice is named once. */
+/** Sorts findings by file and position, and removes duplicates. */
 export function ordered(findings: readonly Finding[]): Finding[] {
   const files = [...new Set(findings.map(({ file }) => file))];
   const seen = new Set<string>();
@@ -18,9 +18,9 @@ export function ordered(findings: readonly Finding[]): Finding[] {
 const width = 120;
 
 /**
- * A finding as people read it: what and where, the line of the file, and a caret under the place.
+ * Formats a finding as its position and message, the source line, and a caret under the column.
  *
- * @param line of a file, from 1; empty where nobody knows it
+ * @param line returns a line of a file, counting from 1, or an empty string if it is not available
  */
 export function findingLines(finding: Finding, line: (file: string, number: number) => string): string[] {
   const { severity, file, column } = finding;
@@ -28,7 +28,7 @@ export function findingLines(finding: Finding, line: (file: string, number: numb
   const problem = formatProblem(finding);
   const head = severity === "warning" ? problem.replace(/^(\S+:\d+:\d+: )/, "$1warning: ") : problem;
   if (text.trim() === "") return [head];
-  // A long line is shown from a little before the place.
+  // For a long line, show only the part around the column.
   const from = column > width ? column - width / 2 : 0;
   return [head, `    ${cut(text.slice(from), width)}`, `    ${" ".repeat(Math.max(0, column - 1 - from))}^`];
 }

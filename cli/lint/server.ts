@@ -6,8 +6,8 @@ import type { Clock, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { localAdmission } from "#local/admission.ts";
 
-/** An API server in this process with the schemas and the admission rules of a cluster, and nothing that acts on objects. */
-export function judge(clock: Clock, random: Random): { readonly client: Client; close(): void } {
+/** Creates an in-process API server with a cluster's schemas and admission rules, but no controllers. */
+export function validationServer(clock: Clock, random: Random): { readonly client: Client; close(): void } {
   const client = createClient(memoryTransport({ handle: (r) => api.handle(r), watch: (r) => api.watch(r) }, clock));
   const api = createApiServer({
     crds: platformCrds(),

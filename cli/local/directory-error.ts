@@ -2,16 +2,16 @@ import { type RunningCluster, runningCluster } from "#local/state/endpoint.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 
-/** SQLITE_READONLY, SQLITE_CANTOPEN (https://www.sqlite.org/rescode.html): what a lock of somebody else answers. */
+/** SQLITE_READONLY and SQLITE_CANTOPEN (https://www.sqlite.org/rescode.html), which occur for another user's lock file. */
 const closedDatabase: ReadonlySet<unknown> = new Set([8, 14]);
 
 /** Whether something failed because the disk, or a quota, is used up; 13 is SQLITE_FULL. */
-export function isOutOfRoom(error: unknown): boolean {
+export function isDiskFull(error: unknown): boolean {
   const { code, errcode, cause } = Object(error) as { code?: unknown; errcode?: unknown; cause?: unknown };
-  return code === "ENOSPC" || code === "EDQUOT" || errcode === 13 || (cause !== undefined && isOutOfRoom(cause));
+  return code === "ENOSPC" || code === "EDQUOT" || errcode === 13 || (cause !== undefined && isDiskFull(cause));
 }
 
-/** Why a directory cannot be that of a local cluster, and what to do. */
+/** Explains why a directory cannot hold a local cluster's state, and what to do. */
 export function directoryError(path: string, error: unknown): CliError {
   const { code, errcode, message } = error as NodeJS.ErrnoException & { readonly errcode?: number };
   const of = (
@@ -24,7 +24,7 @@ export function directoryError(path: string, error: unknown): CliError {
       exitCode,
       cause: error,
     });
-  if (isOutOfRoom(error)) {
+  if (isDiskFull(error)) {
     return of(
       "no space left on the device",
       "Free some disk space, or choose another directory with --state-dir.",
@@ -44,9 +44,9 @@ export function directoryError(path: string, error: unknown): CliError {
 }
 
 /**
- * The cluster that runs on a directory; undefined when none does.
+ * Returns the cluster that is running in a state directory, or undefined if there is none.
  *
- * @throws CliError where nobody but another user can know
+ * @throws CliError if the directory cannot be read, for example because it belongs to another user
  */
 export function clusterOn(directory: string): RunningCluster | undefined {
   try {

@@ -38,7 +38,7 @@ function setup() {
   return { start, happened, out };
 }
 
-test("a cluster that cannot start is told as such, with the end of its log", async () => {
+test("a cluster that cannot start is reported with the end of its log", async () => {
   const { start, happened } = setup();
   const error = await start(false);
   expect(error).toBeInstanceOf(CliError);
@@ -51,7 +51,7 @@ test("a cluster that cannot start is told as such, with the end of its log", asy
   expect(happened).toEqual(["log closed", "removed /nowhere/krt-1", "exit is no longer watched"]);
 });
 
-test("a directory that is to be kept is kept then, too", async () => {
+test("--keep keeps the directory even if the cluster cannot start", async () => {
   const { start, happened, out } = setup();
   await start(true);
   expect(happened).toEqual(["log closed"]);

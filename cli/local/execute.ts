@@ -16,9 +16,9 @@ import { readSecrets, type SecretFlags, withSecrets } from "./secrets.ts";
 const logTail = 20;
 
 /**
- * Runs what files hold in a cluster that lives as long as it takes, in a directory of its own.
+ * Runs the contents of files in a temporary cluster with a dedicated directory.
  *
- * @throws ManifestError and CliError for what people can put right.
+ * @throws ManifestError or CliError for problems that the user can fix
  */
 export async function execute(
   paths: readonly string[],
@@ -29,7 +29,7 @@ export async function execute(
       readonly verbose: boolean;
       /** Inputs of the Workflows. */
       readonly set: Given;
-      /** Names of the Workflows to run; empty for what the files say. */
+      /** The names of the Workflows to run. If empty, the files determine what runs. */
       readonly workflows: readonly string[];
     },
   env: Environment,

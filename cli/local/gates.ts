@@ -1,4 +1,4 @@
-/** Gates in `krt local run`: whoever sits at the terminal answers them. */
+/** Prompts the user to approve gates during `krt local run`. */
 import { workflows } from "#api/resources.ts";
 import { asError } from "#kube/outcome.ts";
 import type { Logger } from "#kube/ports.ts";
@@ -17,24 +17,24 @@ interface GatePromptDeps {
   readonly logger: Logger;
 }
 
-/** Asks about one gate after the other until the signal is aborted. A question goes away when its gate waits no longer. */
-export function answerGates(around: GatePromptDeps, signal: AbortSignal): void {
-  const { cluster, display, env, logger } = around;
+/** Prompts for one gate at a time until the signal is aborted. A prompt is cancelled when its gate stops waiting. */
+export function answerGates(deps: GatePromptDeps, signal: AbortSignal): void {
+  const { cluster, display, env, logger } = deps;
   let turn = Promise.resolve();
   const ask = (gate: Gate, over: AbortSignal) => {
     turn = turn
-      .then(() => answer(gate, around, AbortSignal.any([signal, over])))
+      .then(() => answer(gate, deps, AbortSignal.any([signal, over])))
       .catch((error) => display.note(asError(error).message));
   };
   watchGates(ask, { client: cluster.client, clock: env.clock, random: env.random, logger }, signal);
 }
 
-async function answer(gate: Gate, around: GatePromptDeps, signal: AbortSignal): Promise<void> {
-  const { cluster, display, env } = around;
+async function answer(gate: Gate, deps: GatePromptDeps, signal: AbortSignal): Promise<void> {
+  const { cluster, display, env } = deps;
   const { name, namespace = "" } = gate.run.metadata;
   while (!signal.aborted) {
     display.hold(true);
-    const request = await question(gate, around, signal).finally(() => display.hold(false));
+    const request = await question(gate, deps, signal).finally(() => display.hold(false));
     if (signal.aborted) return;
     if (request === undefined) {
       const command = `${env.invokedAs} workflow resume ${name} -n ${namespace} --kubeconfig ${cluster.kubeconfig}`;

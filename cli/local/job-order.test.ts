@@ -15,19 +15,19 @@ spec:
     first: ${job()}
 `);
 
-test("jobs stand in the order of the graph, for a Workflow that is referred to", () => {
+test("the jobs of a referenced Workflow are in dependency order", () => {
   const orderOf = jobOrders({ definitions }, [aWorkflowRun("ci-1", {})]);
   expect(orderOf("ci-1")).toEqual(["first", "middle", "last"]);
   expect(orderOf("another")).toBeUndefined();
 });
 
-test("and for jobs that the WorkflowRun holds itself", () => {
+test("the inline jobs of a WorkflowRun are in dependency order", () => {
   const jobs = member(definitions[0]?.object.spec, "jobs") as Record<string, never>;
   const own = { ...aWorkflowRun("own-1", {}), spec: { jobs } };
   expect(jobOrders({ definitions: [] }, [own])("own-1")).toEqual(["first", "middle", "last"]);
 });
 
-test("a Workflow of another namespace has nothing to say", () => {
+test("a Workflow in another namespace is ignored", () => {
   const elsewhere = aWorkflowRun("ci-1", {});
   elsewhere.metadata.namespace = "other";
   expect(jobOrders({ definitions }, [elsewhere])("ci-1")).toBeUndefined();

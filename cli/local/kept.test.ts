@@ -12,7 +12,7 @@ const artifact = (name: string): ArtifactRef => ({
   digest: `sha256:${"0".repeat(64)}`,
 });
 
-test("it tells where artifacts of jobs and of Runs are, and everything else", () => {
+test("the paths of artifacts, workspaces and logs are listed", () => {
   const job = { phase: "Succeeded", artifacts: { "dist.tgz": artifact("dist.tgz") } } as const;
   const view = {
     workflowRuns: [aWorkflowRun("ci-1", { build: job, test: { phase: "Failed" } }, "Failed")],
@@ -29,6 +29,6 @@ test("it tells where artifacts of jobs and of Runs are, and everything else", ()
   ]);
 });
 
-test("without anything that was run there is no artifact", () => {
+test("no artifacts are listed if nothing ran", () => {
   expect(keptLines("/tmp/krt-1", undefined)).toHaveLength(4);
 });

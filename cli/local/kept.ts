@@ -5,7 +5,7 @@ import type { View } from "../progress/view.ts";
 /** Log of the components of the cluster, in the state directory. */
 export const clusterLog = (directory: string): string => `${directory}/cluster.log`;
 
-/** Tells where things are in a state directory that is kept. */
+/** Lists the locations of artifacts, workspaces and logs in a state directory that is kept. */
 export function keptLines(directory: string, view: View | undefined): string[] {
   const artifacts = (view === undefined ? [] : artifactsOf(view)).map(
     ([namespace, ref]) => `  artifact ${ref.name}: ${artifactPath(directory, namespace, ref)}`,

@@ -5,7 +5,7 @@ import { listAll } from "#kube/client.ts";
 import { age } from "#kube/human-duration.ts";
 import type { Client } from "#kube/resource.ts";
 import { suggestion } from "../closest.ts";
-import { inCluster } from "../cluster/session.ts";
+import { inCluster } from "../cluster/context.ts";
 import { type AddCommand, withExamples } from "../commands/command.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";

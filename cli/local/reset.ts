@@ -26,7 +26,7 @@ export const addReset: AddCommand = (parent, env, end) => {
       if (names === undefined) {
         env.out.write(`Nothing to remove: ${directory} does not exist\n`);
       } else {
-        refuseForeign(directory, names);
+        requireStateDirectory(directory, names);
         if (!flags.yes) await confirm(directory, env);
         await stopLocal(directory, env);
         await env.stateDirectories.remove(directory);
@@ -48,10 +48,10 @@ async function namesIn(directory: string, { files }: Environment): Promise<reado
   }
 }
 
-/** A directory that was never a cluster's is not ours to remove. */
-function refuseForeign(directory: string, names: readonly string[]): void {
-  const ours = stateLayout(directory).database.slice(directory.length + 1);
-  if (names.length === 0 || (names.includes("lock") && names.includes(ours))) return;
+/** Protects directories that do not belong to a local cluster from being deleted. */
+function requireStateDirectory(directory: string, names: readonly string[]): void {
+  const database = stateLayout(directory).database.slice(directory.length + 1);
+  if (names.length === 0 || (names.includes("lock") && names.includes(database))) return;
   throw new CliError(`${directory} is not the state directory of a local cluster`, {
     advice: "Nothing was removed. Check the value of --state-dir.",
   });

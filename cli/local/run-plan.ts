@@ -22,16 +22,16 @@ import { startLocal } from "./start.ts";
 export interface RunOptions {
   /** Whether the output of the Runs is shown while they run. */
   readonly follow: boolean;
-  /** Whether the log of the cluster goes to the terminal, where nothing can be redrawn then. */
+  /** Whether the cluster's log is printed to the terminal, which disables the live display. */
   readonly verbose: boolean;
-  /** Longest time from the start of the runs to their end. */
+  /** The time limit for all runs, measured from their start. */
   readonly timeoutMs: number;
 }
 
 export interface Result {
   readonly code: ExitCode;
   readonly view: View;
-  /** To be told after everything else. */
+  /** An error to print after all other output. */
   readonly problem?: CliError;
 }
 
@@ -41,7 +41,7 @@ type End = "over" | "timeout" | "interrupted";
  * Starts a cluster in a directory, executes a plan, shows its progress, and ends with a summary. No process is left when it
  * resolves or rejects.
  *
- * @throws ManifestError when the API server refuses an object.
+ * @throws ManifestError if the API server rejects an object
  */
 export async function runPlan(
   plan: Plan,
@@ -58,7 +58,7 @@ export async function runPlan(
   try {
     finish = await inCluster({ cluster, startMs }, plan, options, env, logger);
   } finally {
-    // Output that was on its way has arrived when this resolves.
+    // All pending output has arrived by the time this resolves.
     await cluster.stop();
   }
   return finish();
@@ -73,7 +73,7 @@ async function inCluster(
   logger: Logger,
 ): Promise<() => Result> {
   const { clock, random, out } = env;
-  // Output may come before it is known whose it is.
+  // Output can arrive before its Run is known.
   const early: LogRecord[] = [];
   let take = (record: LogRecord): void => void early.push(record);
   const once = new Once();

@@ -9,7 +9,7 @@ import { waitForRuntime } from "#sdk/runs/runs.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 
-/** Runtimes that `krt local up --runtimes` makes; images are for a move to a real cluster, here nothing is pulled. */
+/** The Runtimes that `krt local up --runtimes` can create. A local cluster pulls no images; they matter only on a real cluster. */
 const images = {
   bash: "docker.io/library/debian:bookworm-slim",
   python: "docker.io/library/python:3.13-slim",
@@ -28,7 +28,7 @@ const claim = "artifacts";
 
 /**
  * Reads `bash,python`.
- * @throws CliError for a name that is none of them
+ * @throws CliError for an unknown name
  */
 export function parseRuntimes(text: string): Name[] {
   return text.split(",").map((word) => {
@@ -42,7 +42,7 @@ export function parseRuntimes(text: string): Name[] {
   });
 }
 
-/** Makes the Runtimes that are not there yet, and resolves when every one of them has a ready Pod, or the signal is aborted. */
+/** Creates the missing Runtimes. Resolves when each Runtime has a ready Pod, or when the signal is aborted. */
 export async function provideRuntimes(
   wanted: readonly Name[],
   deps: { readonly client: Client; readonly clock: Clock; readonly random: Random },

@@ -16,7 +16,7 @@ export interface SecretFlags {
   readonly secretFile?: string | undefined;
 }
 
-/** Values by their keys; a variable wins over the file. @throws CliError, which never quotes what may be a value */
+/** Returns the secret values by key. A variable overrides the file. @throws CliError, which never quotes a possible value */
 export async function readSecrets(
   { secret = [], secretFile }: SecretFlags,
   env: Environment,
@@ -39,7 +39,7 @@ export async function readSecrets(
   );
 }
 
-/** With the Secret of workflows in the namespace of each Runtime, and on its list. */
+/** Adds the workflow Secret to each Runtime's namespace, and lists it in the Runtime's `spec.secrets`. */
 export function withSecrets(manifests: readonly Manifest[], values: ReadonlyMap<string, string>): readonly Manifest[] {
   if (values.size === 0) return manifests;
   const own = manifests.find(
@@ -61,7 +61,7 @@ export function withSecrets(manifests: readonly Manifest[], values: ReadonlyMap<
     const object = { metadata: { name: workflowSecrets, namespace }, data };
     added.set(namespace, { ...manifest, resource: secrets as Manifest["resource"], object, scalar: () => undefined });
     const listed = spec?.secrets ?? [];
-    // What is no list is left for admission to tell of.
+    // If the value is not a list, admission reports it.
     if (!Array.isArray(listed) || listed.includes(workflowSecrets)) return manifest;
     return { ...manifest, object: { ...manifest.object, spec: { ...spec, secrets: [...listed, workflowSecrets] } } };
   });

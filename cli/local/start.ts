@@ -3,12 +3,12 @@ import type { Cluster, ClusterOptions } from "#local/cluster.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { directoryError, isOutOfRoom } from "./directory-error.ts";
+import { directoryError, isDiskFull } from "./directory-error.ts";
 
 /**
  * Starts a cluster in this process, on a directory that exists.
  *
- * @throws CliError when another process has the directory, or the disk is full
+ * @throws CliError if another process has locked the directory, or the disk is full
  */
 export async function startLocal(
   directory: string,
@@ -16,12 +16,12 @@ export async function startLocal(
   { clock, random, entry, invokedAs }: Environment,
   logger: Logger,
 ): Promise<Cluster> {
-  // Loaded now, so that help, and mistakes in files, are answered at once.
+  // Loaded lazily, so that help and manifest errors appear quickly.
   const { startCluster } = await import("#local/cluster.ts");
   try {
     return await startCluster({ stateDirectory: directory, storage, entry, clock, random, logger });
   } catch (error) {
-    if (isOutOfRoom(error)) throw directoryError(directory, error);
+    if (isDiskFull(error)) throw directoryError(directory, error);
     if (!(error instanceof Error && error.name === "StateInUseError")) throw error;
     throw new CliError(error.message, {
       advice: `Stop that cluster with \`${invokedAs} local down\`, or choose another directory with --state-dir.`,

@@ -13,7 +13,7 @@ test.each(Object.entries(cases))("%s", (_, [named, variables, want]) => {
   expect(stateDirectory(named, variables)).toBe(want);
 });
 
-test("a path that is too long for sockets is refused with the way out", () => {
+test("a path that is too long for sockets is rejected with advice", () => {
   const long = () => stateDirectory(undefined, { HOME: `/home/${"a".repeat(40)}` });
   expect(long).toThrow(CliError);
   expect(long).toThrow(expect.objectContaining({ advice: "Use --state-dir to choose a path of at most 40 bytes." }));

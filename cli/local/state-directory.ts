@@ -6,8 +6,8 @@ import { exitCodes } from "../exit-codes.ts";
 import { clusterOn } from "./directory-error.ts";
 
 /**
- * Longest path of a state directory. A socket of a Pod is some 65 bytes below it (`pods/UID/socket/NAME.sock`), and its whole path
- * may have 107 (unix(7)).
+ * The maximum length of a state directory's path. A Pod's socket adds about 65 bytes (`pods/UID/socket/NAME.sock`), and a socket path
+ * is limited to 107 bytes (unix(7)).
  */
 export const maxStatePath = 40;
 
@@ -19,7 +19,7 @@ export const maxStatePath = 40;
  */
 export function stateDirectory(named: string | undefined, variables: Environment["variables"]): string {
   const { XDG_STATE_HOME: state, HOME: home } = variables;
-  // A relative XDG_STATE_HOME is to be ignored, says the specification.
+  // The specification requires ignoring a relative XDG_STATE_HOME.
   const base = state?.startsWith("/") ? state : join(home || "/", ".local/state");
   const directory = resolve(named ?? join(base, "krt"));
   if (Buffer.byteLength(directory) > maxStatePath) {
@@ -33,7 +33,7 @@ export function stateDirectory(named: string | undefined, variables: Environment
 /** Log of a cluster that runs in the background, and of its components. */
 export const logOf = (directory: string): string => `${directory}/cluster.log`;
 
-/** The cluster that runs there. @throws CliError when none does */
+/** Returns the cluster that is running in the directory. @throws CliError if there is none */
 export function requireRunning(directory: string, { invokedAs }: Pick<Environment, "invokedAs">) {
   const running = clusterOn(directory);
   if (running !== undefined) return running;

@@ -4,7 +4,7 @@ export interface StateFlags {
   readonly stateDir?: string;
 }
 
-/** Adds the flag that tells local clusters apart. */
+/** Adds the flag that selects a local cluster. */
 export function withStateOption(command: Command): Command {
   return command.option(
     "--state-dir <directory>",

@@ -4,7 +4,7 @@ import { runs } from "#api/resources.ts";
 import { runPhases } from "#api/run-phases.ts";
 import { conditionOf, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
-import { inCluster } from "../cluster/session.ts";
+import { inCluster } from "../cluster/context.ts";
 import { type AddCommand, withExamples } from "../commands/command.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { fields } from "../output/describe-run.ts";

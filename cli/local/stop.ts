@@ -5,14 +5,14 @@ import { exitCodes } from "../exit-codes.ts";
 import { clusterOn } from "./directory-error.ts";
 
 /** How long a cluster has to end its Pods and store what is pending, in milliseconds. */
-const patienceMs = 30_000;
+const shutdownTimeoutMs = 30_000;
 
-const lookMs = 50;
+const pollIntervalMs = 50;
 
 /**
- * Ends the cluster of a state directory; false when none runs. Its processes are gone when it resolves.
+ * Stops the cluster in a state directory, and resolves when its process has exited. Returns false if no cluster is running.
  *
- * @throws CliError when it is not known which process to end
+ * @throws CliError if the cluster's process ID is unknown
  */
 export async function stopLocal(directory: string, { clock, machine }: Environment): Promise<boolean> {
   const running = clusterOn(directory);
@@ -26,11 +26,11 @@ export async function stopLocal(directory: string, { clock, machine }: Environme
   }
   for (const name of ["SIGTERM", "SIGKILL"] as const) {
     machine.signal(pid, name);
-    const deadline = clock.monotonic() + patienceMs;
+    const deadline = clock.monotonic() + shutdownTimeoutMs;
     while (clock.monotonic() < deadline) {
-      // The directory is free before the process has quite gone.
+      // The lock is released shortly before the process exits.
       if (clusterOn(directory)?.pid !== pid && !machine.isAlive(pid)) return true;
-      await sleep(clock, lookMs);
+      await sleep(clock, pollIntervalMs);
     }
   }
   throw new CliError(`process ${pid} did not exit after SIGTERM and SIGKILL`, { exitCode: exitCodes.platform });

@@ -1,7 +1,7 @@
 import { sleep } from "#kube/ports.ts";
 import type { RunningCluster } from "#local/state/endpoint.ts";
 import { aborted } from "../aborted.ts";
-import { inCluster } from "../cluster/session.ts";
+import { inCluster } from "../cluster/context.ts";
 import { type AddCommand, withExamples } from "../commands/command.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
@@ -20,11 +20,11 @@ interface Flags extends StateFlags {
 
 type Runtimes = ReturnType<typeof parseRuntimes>;
 
-/** Longest time until a cluster in the background answers, in milliseconds. */
-const startPatienceMs = 60_000;
+/** How long to wait for a background cluster to respond, in milliseconds. */
+const startTimeoutMs = 60_000;
 
-/** How often it is looked for, in milliseconds. */
-const lookMs = 50;
+/** How often to check, in milliseconds. */
+const pollIntervalMs = 50;
 
 /** Lines of the log that are shown when it fails. */
 const logTail = 20;
@@ -93,18 +93,18 @@ async function detached(directory: string, runtimes: Runtimes, _verbose: boolean
   return env.interrupted.aborted ? exitCodes.interrupted : exitCodes.succeeded;
 }
 
-/** The cluster that runs there. One that was killed holds its directory for a moment longer: until the last thread has gone. */
+/** Returns the running cluster, if any. Waits for a killed cluster, which holds its lock until its last thread has exited. */
 async function livingCluster(path: string, { clock, machine }: Environment): Promise<RunningCluster | undefined> {
-  const deadline = clock.monotonic() + startPatienceMs;
+  const deadline = clock.monotonic() + startTimeoutMs;
   for (;;) {
     const running = clusterOn(path);
     const isDying = typeof running?.pid === "number" && !machine.isAlive(running.pid);
     if (!isDying || clock.monotonic() > deadline) return running;
-    await sleep(clock, lookMs);
+    await sleep(clock, pollIntervalMs);
   }
 }
 
-/** Starts the cluster in a process of its own, and resolves when it answers. */
+/** Starts the cluster in a separate process, and resolves when it responds. */
 async function spawnCluster(path: string, env: Environment): Promise<RunningCluster> {
   const { clock, machine } = env;
   const { pid, ended } = machine.spawn(["local", "up", "--state-dir", path], logOf(path));
@@ -112,11 +112,11 @@ async function spawnCluster(path: string, env: Environment): Promise<RunningClus
   void ended.then((why) => {
     end = why;
   });
-  const deadline = clock.monotonic() + startPatienceMs;
+  const deadline = clock.monotonic() + startTimeoutMs;
   while (end === undefined && clock.monotonic() < deadline && !env.interrupted.aborted) {
     const running = clusterOn(path);
     if (running?.server !== undefined && running.pid === pid) return running;
-    await sleep(clock, lookMs);
+    await sleep(clock, pollIntervalMs);
   }
   machine.signal(pid, "SIGTERM");
   env.interrupted.throwIfAborted();
@@ -124,7 +124,7 @@ async function spawnCluster(path: string, env: Environment): Promise<RunningClus
   const details = log.tail(logTail);
   log.close();
   throw new CliError(
-    `the local cluster did not start: ${end ?? `it did not respond within ${startPatienceMs / 1000}s`}`,
+    `the local cluster did not start: ${end ?? `it did not respond within ${startTimeoutMs / 1000}s`}`,
     {
       details,
       advice: `See the full log in ${logOf(path)}.`,

@@ -29,7 +29,7 @@ function setup() {
 
 const applied = (...documents: string[]) => apply(planOf(manifestsOf(joined(...documents))), setup().client);
 
-test("executions are returned as the server made them", async () => {
+test("executions are returned as the server created them", async () => {
   const created = await applied(workflow, runtime);
   expect(created.workflowRuns).toMatchObject([
     {
@@ -41,7 +41,7 @@ test("executions are returned as the server made them", async () => {
   expect([...given.runs, ...given.workflowRuns].map(({ metadata }) => metadata.name)).toEqual(["hello", "ci-1"]);
 });
 
-test("namespaces that objects are put into are made", async () => {
+test("missing namespaces are created", async () => {
   const { client } = setup();
   const secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: s, namespace: own}\n";
   const defined = "apiVersion: v1\nkind: Namespace\nmetadata: {name: own, labels: {a: b}}\n";
@@ -117,18 +117,18 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
   },
 };
 
-test.each(Object.entries(refusals))("refused: %s", async (_, { documents, want }) => {
+test.each(Object.entries(refusals))("rejected: %s", async (_, { documents, want }) => {
   expect(await problemsOf(() => applied(...documents))).toEqual(want);
 });
 
-test("nothing is executed when a definition is refused", async () => {
+test("nothing is executed when a definition is rejected", async () => {
   const { client } = setup();
   const broken = planOf(manifestsOf(joined(runtime, workflow.replace("runs-on", "run-on"))));
   await expect(apply(broken, client)).rejects.toThrow();
   expect((await client.of(workflowRuns).list()).items).toEqual([]);
 });
 
-test("what is no answer of the server is not taken for one", async () => {
+test("an error that is not from the server is not reported as a rejection", async () => {
   const { client, api } = setup();
   api.close();
   await expect(apply(planOf(manifestsOf(joined(runtime, run))), client)).rejects.toThrow("the API server is closed");

@@ -7,12 +7,12 @@ import type { Executions } from "#sdk/cluster/executions.ts";
 import type { Manifest } from "./manifest.ts";
 import type { Plan } from "./plan.ts";
 import { ManifestError, type Problem } from "./problem.ts";
-import { refusalProblems } from "./refusal.ts";
+import { rejectionProblems } from "./rejection.ts";
 
 /**
  * Creates everything in the order of the plan. Executions are created only when all definitions were accepted.
  *
- * @throws ManifestError with everything that the API server refused.
+ * @throws ManifestError with everything that the API server rejected
  */
 export async function apply(plan: Plan, client: Client): Promise<Executions> {
   await createNamespaces(plan, client);
@@ -41,11 +41,11 @@ async function guarded<T>(manifest: Manifest, work: () => Promise<T>): Promise<R
   try {
     return { ok: true, value: await work() };
   } catch (error) {
-    return { ok: false, problems: refusalProblems(manifest, error) };
+    return { ok: false, problems: rejectionProblems(manifest, error) };
   }
 }
 
-/** One after the other, so that what others refer to is there first. */
+/** Works sequentially, so that referenced objects are created first. */
 async function all<A, T>(items: readonly A[], work: (item: A) => Promise<Result<T>>) {
   const results: T[] = [];
   const problems: Problem[] = [];
@@ -67,14 +67,14 @@ function createDefinition(manifest: Manifest, client: Client): Promise<Result<Ku
     try {
       return await client.of(resource).create(object, strict);
     } catch (error) {
-      // The namespaces that objects name were made before.
+      // The namespace may already have been created for an object in it.
       if (resource.kind === namespaces.kind && isAlreadyExists(error)) return undefined;
       throw error;
     }
   });
 }
 
-/** Namespaces that objects are put into and that no file defines: on a temporary cluster nobody else makes them. */
+/** Creates the namespaces that objects use but no file defines, because nothing else creates them on a temporary cluster. */
 async function createNamespaces(plan: Plan, client: Client): Promise<void> {
   const manifests = [...plan.definitions, ...plan.executions.map(({ manifest }) => manifest)];
   const defined = new Set(

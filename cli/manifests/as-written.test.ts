@@ -21,7 +21,7 @@ spec:
       steps: [{name: on, run: 8080, timeout: 5s, with: {flag: yes, level: 1.0}}]
 `;
 
-test("what a Workflow types is what arrives, in keys and values", () => {
+test("the keys and values of a Workflow are preserved as typed", () => {
   const { documents, problems } = parseManifests("f.yaml", workflow);
   expect(problems).toEqual([]);
   expect(documents[0]?.value).toEqual({
@@ -104,7 +104,7 @@ spec:
   expect(parseManifests("f.yaml", text).documents[0]?.value).toMatchObject({ spec });
 });
 
-test("keys and values of a Secret and a ConfigMap are texts", () => {
+test("the keys and values of a Secret and a ConfigMap are strings", () => {
   const read = (text: string) => parseManifests("f.yaml", text).documents[0]?.value;
   expect(read("kind: Secret\nstringData: {pin: 0123, on: yes}")).toMatchObject({
     stringData: { pin: "0123", on: "yes" },

@@ -14,27 +14,27 @@ import {
 import { kinds } from "#api/crd/kinds.ts";
 import { configMaps, secrets } from "#kube/builtin.ts";
 
-/** What a place of a manifest takes, and with it how a scalar without quotes is read. */
+/** How an unquoted scalar is read, which depends on the type of its field. */
 type Reading =
-  /** The text that was typed: `1.10`, `NO` and `0123` stay what they are. */
+  /** As the string that was typed, so `1.10`, `NO` and `0123` are unchanged. */
   | "text"
-  /** Any value, by YAML 1.2: `yes` is a text, `1.5` a number; and `3.10`, which no number would say again, a text. */
+  /** As in YAML 1.2: `yes` is a string and `1.5` is a number. `3.10` is a string, because a number would lose the zero. */
   | "any"
   /** As it was read. */
   | "typed";
 
-/** Members whose values are single texts for us, although a manifest may write numbers and truth values. */
+/** Maps whose values are always strings, although a manifest may write them as numbers or booleans. */
 const textMaps = new Set(["env", "with", "inputs"]);
 
-/** Fields of workflows that take values of several forms, and so have no schema to tell. */
+/** Workflow fields that accept several forms, and therefore have no type in the schema. */
 const freeFields: ReadonlyMap<string, Reading> = new Map([
   ["needs", "text"],
   ...["matrix", "on", "concurrency", "container", "services"].map((name) => [name, "any"] as const),
 ]);
 
 /**
- * YAML 1.1, which kubectl reads, makes numbers and truth values of what people mean as text. Where a text is wanted, and in every
- * key, this brings back what was typed.
+ * Restores the typed text of all keys, and of values in string fields. YAML 1.1, which kubectl uses, parses many intended strings as
+ * numbers or booleans.
  */
 export function keepWritten(document: Document): void {
   keepIn(document.contents, new Visitor(document));
@@ -63,7 +63,7 @@ function keepIn(root: unknown, visitor: Visitor): void {
 
 const keyOf = ({ key }: Pair): string => (isScalar(key) ? (written(key) ?? String(key.value)) : "");
 
-/** The text of a scalar without quotes that was read as something else; undefined for all others. */
+/** Returns the source text of an unquoted scalar that was parsed as a number or boolean, and undefined for any other scalar. */
 function written(scalar: Scalar): string | undefined {
   const { value, source, type, tag } = scalar;
   if (typeof value !== "number" && typeof value !== "boolean" && typeof value !== "bigint") return undefined;
@@ -72,7 +72,7 @@ function written(scalar: Scalar): string | undefined {
 
 class Visitor {
   readonly #document: Document;
-  /** An anchor that stands in several places is read once: as the first of them wants it. */
+  /** A node with several aliases is visited once, so its first use determines its type. */
   readonly #seen = new Set<unknown>();
 
   constructor(document: Document) {
@@ -86,7 +86,7 @@ class Visitor {
     });
   }
 
-  /** A map of texts: `EMPTY:` is the empty one. */
+  /** Visits a map of strings. `EMPTY:` is the empty string. */
   texts(node: unknown): void {
     this.#members(node, (_, value, pair) => {
       const isEmpty = value === null || (isScalar(value) && value.value === null && (value.source ?? "") === "");
@@ -97,10 +97,10 @@ class Visitor {
 
   value(node: unknown, schema: TSchema | undefined, name: string): void {
     const target = this.#resolve(node);
-    // What is below a field without a schema is read as that one.
+    // Values inside a field without a schema are read in the same way as that field.
     const free = freeFields.has(name) && schema?.type === undefined ? schema : undefined;
     if (isSeq(target)) {
-      // Aliases of aliases could have more places than there is time.
+      // Nested aliases could otherwise take exponential time.
       if (this.#seen.has(target)) return;
       this.#seen.add(target);
       for (const item of target.items) this.value(item, free ?? (schema?.items as TSchema | undefined), name);
@@ -118,7 +118,7 @@ class Visitor {
       properties?: Readonly<Record<string, TSchema>>;
       additionalProperties?: TSchema;
     };
-    // Values of `inputs` are texts where a run gives them, and declarations with members of their own where a template has them.
+    // `inputs` holds strings in a run, but structured declarations in a template.
     const isTexts = textMaps.has(name) && properties === undefined && additionalProperties?.type === undefined;
     if (isTexts) {
       this.texts(target);

@@ -33,11 +33,11 @@ const files = fakeFiles({
 async function lint(name: string) {
   const { env, out } = fakeEnvironment(files);
   const code = await runCommand(["workflow", "lint", `/src/.github/workflows/${name}`], env);
-  return { code, said: out.text.split("\n").filter((line) => line.startsWith("/src/")) };
+  return { code, messages: out.text.split("\n").filter((line) => line.startsWith("/src/")) };
 }
 
 /** What is said of the workflows that do not run as they are, or not wholly. */
-const said: Record<string, readonly RegExp[]> = {
+const messages: Record<string, readonly RegExp[]> = {
   "deploy-to.yml": [/warning: .*secrets.TOKEN has no value here and is the empty text/, /environment: the approvals/],
   "reusable-call.yml": [
     /deploy-to.yml.*warning: .*secrets.TOKEN has no value here and is the empty text/,
@@ -49,9 +49,9 @@ const said: Record<string, readonly RegExp[]> = {
   "go-vet-test.yml": [/warning: .*there is no machine for macos-latest here: these combinations are left out/],
 };
 
-test.each(names)("%s is taken as it is", async (name) => {
+test.each(names)("%s is accepted unchanged", async (name) => {
   const found = await lint(name);
-  expect(found.said).toEqual((said[name] ?? []).map((text) => expect.stringMatching(text)));
+  expect(found.messages).toEqual((messages[name] ?? []).map((text) => expect.stringMatching(text)));
   expect(found.code).toBe(name === "docker-publish.yml" ? 2 : 0);
 });
 
@@ -63,21 +63,21 @@ test.each(["monorepo-changes.yml", "rust-cross.yml", "reusable-call.yml"])(
     const { env, out } = fakeEnvironment(fakeFiles({ "ci.yaml": imported.out.text }));
     expect(await runCommand(["workflow", "lint", "ci.yaml"], env)).toBe(0);
     // The Runtimes are those of the cluster.
-    const said = out.text
+    const messages = out.text
       .split("\n")
       .filter((line) => line.startsWith("ci.yaml") && !/Runtime ubuntu-latest is not defined/.test(line));
-    expect(said).toEqual([]);
+    expect(messages).toEqual([]);
   },
 );
 
-test("what an import cannot say stands in a comment, and is told", async () => {
+test("an unsupported feature is reported, and appears as a comment in the import", async () => {
   const { env, out, err } = fakeEnvironment(files);
   expect(await runCommand(["workflow", "import", "/src/.github/workflows/docker-publish.yml"], env)).toBe(2);
   expect(out.text).toMatch(/^# \/src\/.*docker-publish\.yml:8:9: .*runs in a container of its own/);
   expect(err.text).toMatch(/runs in a container of its own/);
 });
 
-test("what is imported takes the newest commit, and not that of the day of the import", async () => {
+test("an imported workflow uses the latest commit, not the commit at import time", async () => {
   const { env, out } = fakeEnvironment({ ...files, repositoryOf: async () => ({ directory: "/src", sha: "c0ffee" }) });
   await runCommand(["workflow", "import", "/src/.github/workflows/rust-cross.yml"], env);
   expect([out.text.includes("github_sha"), out.text.includes("c0ffee")]).toEqual([true, false]);
@@ -90,7 +90,7 @@ test.each([
     [/:1:\d+: warning: 3\.10 is read as the number 3\.1/],
   ],
   ["a file that is nested without end", "[".repeat(100_000), [/nested too deeply/]],
-])("%s is told of", async (_, matrix, expected) => {
+])("%s is reported", async (_, matrix, expected) => {
   const text = `jobs: {a: {runs-on: ubuntu-latest, steps: [{run: x}], strategy: {matrix: ${matrix}}}}`;
   const { env, out } = fakeEnvironment(fakeFiles({ "ci.yml": text }));
   await runCommand(["workflow", "lint", "ci.yml"], env);
@@ -98,7 +98,7 @@ test.each([
   expect(lines).toEqual(expected.map((line) => expect.stringMatching(line)));
 });
 
-test("what is refused in a script is said once", async () => {
+test("a problem in a script is reported once", async () => {
   const text = "jobs: {a: {runs-on: ubuntu-latest, steps: [{run: '${{ github.sha }}'}]}}";
   const { env, out } = fakeEnvironment(fakeFiles({ "ci.yml": text }));
   await runCommand(["workflow", "lint", "ci.yml"], env);

@@ -24,15 +24,15 @@ import type { Problem } from "./problem.ts";
 import { isThisMachine, machineObjects, runnerHere } from "./this-machine.ts";
 
 /**
- * Where the jobs are to run: on this machine, with secrets of these names, or on the Runtimes of a cluster that have the names of the labels.
- * What is `kept` runs there some other day, on the commit that is the newest then.
+ * Where the jobs run: on this machine with the named secrets, or on cluster Runtimes that are named after the runner labels. `kept`
+ * is for an imported workflow, which runs on a cluster later and uses the latest commit at that time.
  */
 export type Machines = { readonly secrets: readonly string[]; readonly isLint?: boolean } | "cluster" | "kept";
 
 export interface GithubFile {
   readonly manifests: readonly Manifest[];
   readonly problems: readonly Problem[];
-  /** What goes another way than on GitHub, and does not keep the workflow from running. */
+  /** Differences from GitHub that do not prevent the workflow from running. */
   readonly warnings: readonly Problem[];
 }
 
@@ -41,7 +41,7 @@ const mayBeGithub = (text: string) =>
   /^["']?jobs["']?\s*:/m.test(text) && !/^["']?(apiVersion|kind)["']?\s*:/m.test(text);
 
 /**
- * Reads a workflow of GitHub Actions as our objects; undefined when the file is none.
+ * Reads a GitHub Actions workflow as kruntimes objects. Returns undefined if the file is not such a workflow.
  *
  * @param namespace of the objects
  */
@@ -52,12 +52,12 @@ export async function readGithub(
   machines: Machines,
   files: InputFiles,
 ): Promise<GithubFile | undefined> {
-  // Of a text that is nested too deeply the reader of manifests tells.
+  // The manifest reader reports YAML that is nested too deeply.
   if (!mayBeGithub(text) || !isShallow(text)) return undefined;
   const pasted = pastedProblem(file, text);
   if (pasted !== undefined) return { manifests: [], warnings: [], problems: [pasted] };
   const counter = new LineCounter();
-  // YAML 1.2, as on GitHub: yes, on and 0123 are texts.
+  // YAML 1.2, as on GitHub: yes, on and 0123 are strings.
   const document = parseDocument(text, {
     version: "1.2",
     prettyErrors: false,
@@ -75,9 +75,9 @@ export async function readGithub(
   const value: unknown = document.toJS();
   if (!isGithubWorkflow(value)) return undefined;
   const repository = await files.repositoryOf(file);
-  const around = surroundings(repository, machines);
-  const definitions = await definitionsOf(value, repository, around, files);
-  const translated = translateWorkflow(value, file, around, (uses) => definitions.get(uses));
+  const context = surroundings(repository, machines);
+  const definitions = await definitionsOf(value, repository, context, files);
+  const translated = translateWorkflow(value, file, context, (uses) => definitions.get(uses));
   const at = (path: string) => positionOf(locate(document.contents, path));
   const problem = ({ path, message, advice }: GithubFinding): Problem => ({
     file,
@@ -114,7 +114,7 @@ export async function readGithub(
       ...called.flatMap((one) => one.problems),
     ],
     warnings: [
-      ...changedNumbers(document).map(({ offset, ...said }) => ({ file, ...positionOf(offset), ...said })),
+      ...changedNumbers(document).map(({ offset, ...warning }) => ({ file, ...positionOf(offset), ...warning })),
       ...findings.filter(({ severity }) => severity === "warning").map(problem),
       ...called.flatMap((one) => one.warnings),
     ],
@@ -131,7 +131,7 @@ function isShallow(text: string): boolean {
   }
 }
 
-/** Numbers that do not arrive as they are typed: Python 3.10 becomes 3.1. */
+/** Finds numbers that change when they are parsed: Python 3.10 becomes 3.1. */
 function changedNumbers(document: Document) {
   const found: { offset: number; message: string; advice: string }[] = [];
   visit(document, {
@@ -144,7 +144,7 @@ function changedNumbers(document: Document) {
   return found;
 }
 
-/** The workflows beside this one that its jobs are. */
+/** Reads the workflows in the same repository that this workflow's jobs call. */
 async function calledBy(
   workflow: Map_,
   { directory }: Repository,
@@ -159,7 +159,7 @@ async function calledBy(
     if (!used.startsWith("./")) return undefined;
     const file = `${directory}/${used.slice(2)}`;
     const bytes = await files.read(file).catch(() => undefined);
-    // Workflows that call each other are read once; their circle is told of when they are compiled.
+    // Workflows that call each other are read once. The compiler reports the cycle.
     const others = {
       ...files,
       read: (path: string) => (path === file ? Promise.reject(new Error("circular workflow call")) : files.read(path)),
@@ -169,7 +169,7 @@ async function calledBy(
   return (await Promise.all(read)).filter((one) => one !== undefined);
 }
 
-/** The path in the file of GitHub for one of the spec. */
+/** Maps a path in the spec to the corresponding path in the GitHub workflow file. */
 function originOf(path: string, origins: ReadonlyMap<string, string>): string {
   const [from, to] =
     [...origins].filter(([start]) => path.startsWith(start)).sort(([a], [b]) => b.length - a.length)[0] ?? [];
@@ -203,7 +203,7 @@ function surroundings(
     "event.head_commit.id": sha,
   };
   if (typeof machines === "string") {
-    // GitHub makes that one up for each run, and many actions ask for it without need.
+    // GitHub generates this token for each run, and many actions request it without needing it.
     const hasSecret = (name: string) => name !== "GITHUB_TOKEN";
     return { github, isLocal: false, runner: { RUNNER_SOURCE: origin || directory }, runtimeOf: namedLike, hasSecret };
   }
@@ -217,7 +217,7 @@ function surroundings(
   };
 }
 
-/** The definitions of the actions that are not built in: those beside the workflow, and those of other repositories. */
+/** Reads the definitions of the GitHub actions that are not built in, from this repository and from others. */
 async function definitionsOf(
   workflow: Map_,
   { directory }: Repository,

@@ -16,7 +16,7 @@ import { suggestion } from "../closest.ts";
 
 type AnyResource = ResourceType<KubeObject>;
 
-/** What manifests may hold, in the order in which it is applied: what others refer to comes first. */
+/** The kinds that manifests can contain, in the order in which they are applied. Referenced kinds come first. */
 const order: readonly AnyResource[] = [
   namespaces,
   secrets,
@@ -29,7 +29,7 @@ const order: readonly AnyResource[] = [
   ...ownResources,
 ] as readonly AnyResource[];
 
-/** Kinds that Kubernetes has for what one of ours does; people try them first. */
+/** Kubernetes kinds that users commonly try, and the kruntimes kind to use instead. */
 const instead: Readonly<Record<string, string>> = {
   Pod: "Use a Run, or a Runtime for long-lived Pods.",
   Deployment: "Use a Runtime, which keeps its Pods running.",
@@ -41,7 +41,7 @@ const instead: Readonly<Record<string, string>> = {
 /** Position of a kind in the order of application. */
 export const rankOf = (resource: AnyResource): number => order.indexOf(resource);
 
-/** The kind that a manifest names, or what is wrong with the name and where: in its `apiVersion` or its `kind`. */
+/** Returns the resource type of a manifest, or the problem with its `apiVersion` or `kind`. */
 export function findKind(
   apiVersion: string,
   kind: string,

@@ -2,8 +2,8 @@ import { isAlias, type Node, Scalar } from "yaml";
 import { valueAt } from "./locate.ts";
 
 /**
- * Offset of a place inside the text of a field, e.g. of an expression in a script; undefined where the file writes the text in a form
- * in which its lines are not those of the file.
+ * Returns the file offset of a position inside a string field, such as an expression in a script. Returns undefined if the string's
+ * YAML style does not map its lines directly to lines of the file.
  *
  * @param source the whole file
  * @param line and column in the text, from 1
@@ -31,12 +31,12 @@ export function locateText(
   }
 }
 
-/** The lines of `|` are those of the file below its header, behind an indentation that is the same for all. */
+/** The lines of a `|` block follow its header in the file, each with the same indentation. */
 function inBlock(source: string, header: number, line: number, column: number): number | undefined {
   let at = source.indexOf("\n", header) + 1;
   if (at === 0) return undefined;
   const explicit = /^[|>][+-]?([1-9])/.exec(source.slice(header, header + 3));
-  // With a number in the header the indentation depends on what stands around; such blocks are rare.
+  // With an indentation indicator, the indentation depends on the parent node. Such blocks are rare.
   if (explicit !== null) return undefined;
   const indent = /^(?: *\r?\n)*( *)\S/.exec(source.slice(at))?.[1]?.length;
   if (indent === undefined) return undefined;

@@ -1,14 +1,14 @@
 import { isAlias, isMap, isPair, isScalar, isSeq, type Node, type Pair } from "yaml";
 
 /**
- * Offset of the field that a path of the API server names (`spec.jobs[build].steps[0].name`, `spec.jobs.build.needs`), or of the
- * nearest field above it that is written down: what is missing has no place of its own.
+ * Returns the offset of the field at an API server path (`spec.jobs[build].steps[0].name`, `spec.jobs.build.needs`). For a missing
+ * field, returns the offset of its nearest ancestor.
  */
 export function locate(root: Node | null, path: string): number {
   return walk(root, path).offset;
 }
 
-/** The value of the field itself; undefined where it is not written down. */
+/** Returns the value of the field, or undefined if it is missing. */
 export function valueAt(root: Node | null, path: string): unknown {
   const { node, rest } = walk(root, path);
   return rest === "" ? node : undefined;
@@ -43,7 +43,7 @@ function item(items: readonly unknown[], path: string): Found | undefined {
   return { offset: startOf(value), value, rest: path.slice(match[0].length) };
 }
 
-/** Names may hold dots and brackets, so the longest key that the path goes on with is the one that is meant. */
+/** Keys can contain dots and brackets, so this picks the longest key that matches the start of the path. */
 function member(pairs: readonly (Pair | unknown)[], path: string): Found | undefined {
   let found: Found | undefined;
   let longest = -1;
@@ -58,7 +58,7 @@ function member(pairs: readonly (Pair | unknown)[], path: string): Found | undef
   return found;
 }
 
-/** What follows a member in a path; undefined when the path goes on with something else. */
+/** Returns the rest of the path after a key, or undefined if the path does not start with that key. */
 function after(path: string, name: string): string | undefined {
   for (const form of [`[${name}]`, `.${name}`, name]) {
     if (!path.startsWith(form)) continue;

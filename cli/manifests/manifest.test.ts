@@ -79,7 +79,7 @@ const refused: Record<string, { text: string; namespace?: string; want: string }
   },
 };
 
-test.each(Object.entries(refused))("refused: %s", (_, { text, namespace, want }) => {
+test.each(Object.entries(refused))("rejected: %s", (_, { text, namespace, want }) => {
   const [problem] = read(text, namespace);
   expect(problem && "message" in problem ? formatProblem(problem) : problem).toBe(want);
 });
@@ -103,12 +103,12 @@ test("an object without a namespace gets none", () => {
   expect((manifest as Manifest).object.metadata).toEqual({ name: "ci" });
 });
 
-test("objects are called by kind and name", () => {
+test("objects are identified by kind and name", () => {
   const manifests = read(`${head}metadata: {name: a}\n---\n${head}metadata: {generateName: b-}\n`) as Manifest[];
   expect(manifests.map(nameOf)).toEqual(["Run a", "Run b-*"]);
 });
 
-test("what stands twice is told with the place where it stands first", () => {
+test("a duplicate is reported with the position of its first definition", () => {
   const one = `${head}metadata:\n  name: a\n`;
   const other = `${head}metadata:\n  name: a\n  namespace: other\n`;
   const made = `${head}metadata:\n  generateName: a-\n`;

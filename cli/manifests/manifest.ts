@@ -2,12 +2,12 @@ import type { KubeObject, New } from "#api/meta.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { findKind } from "./kinds.ts";
 import { member } from "./members.ts";
-import { isNothing, isText, metadataFault, missing } from "./metadata.ts";
+import { isNonEmptyString, isNothing, metadataProblem, missing } from "./metadata.ts";
 import type { ParsedDocument, Scalar } from "./parse.ts";
 import type { Position, Problem } from "./problem.ts";
-import { notText } from "./wrong-type.ts";
+import { notAString } from "./wrong-type.ts";
 
-/** An object that a file holds, of a kind that we know, with a name. Nothing else of it has been judged. */
+/** An object from a file. It has a known kind and a name, but has not otherwise been validated. */
 export interface Manifest {
   readonly file: string;
   readonly resource: ResourceType<KubeObject>;
@@ -19,7 +19,7 @@ export interface Manifest {
   line(number: number): string;
 }
 
-/** `Workflow ci`, or `Run job-*` where the server makes up the name. */
+/** `Workflow ci`, or `Run job-*` if the server generates the name. */
 export function nameOf({ resource, object }: Pick<Manifest, "resource" | "object">): string {
   const { name, generateName } = object.metadata;
   return `${resource.kind} ${name || `${generateName}*`}`;
@@ -29,7 +29,7 @@ export function nameOf({ resource, object }: Pick<Manifest, "resource" | "object
  * Reads a document as an object.
  *
  * @param namespace given on the command line
- * @param fallback namespace of objects that name none
+ * @param fallback the namespace for objects that do not specify one
  */
 export function toManifest(
   document: ParsedDocument,
@@ -43,12 +43,12 @@ export function toManifest(
   }
   const apiVersion = member(value, "apiVersion");
   const kind = member(value, "kind");
-  if (!isText(kind)) {
-    const { message } = isNothing(kind) ? missing : notText(kind, scalar("kind")?.source);
+  if (!isNonEmptyString(kind)) {
+    const { message } = isNothing(kind) ? missing : notAString(kind, scalar("kind")?.source);
     return problem("kind", `kind ${message}`, "Specify the kind of object, e.g. kind: Workflow.");
   }
-  if (!isText(apiVersion)) {
-    const { message } = isNothing(apiVersion) ? missing : notText(apiVersion, scalar("apiVersion")?.source);
+  if (!isNonEmptyString(apiVersion)) {
+    const { message } = isNothing(apiVersion) ? missing : notAString(apiVersion, scalar("apiVersion")?.source);
     return problem(
       "apiVersion",
       `apiVersion ${message}`,
@@ -59,22 +59,23 @@ export function toManifest(
   if ("message" in resource) return problem(resource.field, resource.message, resource.advice);
 
   const metadata = member(value, "metadata");
-  const fault = metadataFault(metadata, (path) => scalar(path)?.source);
-  if (fault !== undefined) return problem(fault.path, `${kind}: ${fault.path} ${fault.message}`, fault.advice);
+  const invalid = metadataProblem(metadata, (path) => scalar(path)?.source);
+  if (invalid !== undefined)
+    return problem(invalid.path, `${kind}: ${invalid.path} ${invalid.message}`, invalid.advice);
   const content = asNew(value);
   if (!resource.namespaced) return { file, resource, object: content as Manifest["object"], at, scalar, line };
 
   const own = member(metadata, "namespace");
-  if (isText(own) && namespace !== undefined && own !== namespace) {
+  if (isNonEmptyString(own) && namespace !== undefined && own !== namespace) {
     const advice = "Remove metadata.namespace or omit --namespace.";
     return problem("metadata.namespace", `namespace ${own} does not match --namespace ${namespace}`, advice);
   }
-  const place = isText(own) ? own : (namespace ?? fallback);
-  const object = { ...content, metadata: { ...content.metadata, namespace: place } };
+  const targetNamespace = isNonEmptyString(own) ? own : (namespace ?? fallback);
+  const object = { ...content, metadata: { ...content.metadata, namespace: targetNamespace } };
   return { file, resource, object: object as unknown as Manifest["object"], at, scalar, line };
 }
 
-/** Without what a server wrote into an object that `kubectl get -o yaml` printed: it means another object, or an earlier one. */
+/** Removes the server-set fields that `kubectl get -o yaml` prints, because they describe a different or earlier object. */
 function asNew(value: object): { readonly metadata: object } {
   const { status: _, ...content } = value as { readonly status?: unknown; readonly metadata?: object };
   const own = Object.entries(content.metadata ?? {}).filter(([name]) => !ofServer.has(name));
@@ -90,7 +91,7 @@ const ofServer: ReadonlySet<string> = new Set([
   "selfLink",
 ]);
 
-/** Objects that stand twice. */
+/** Finds objects that are defined more than once. */
 export function duplicates(manifests: readonly Manifest[]): Problem[] {
   const first = new Map<string, Manifest>();
   const problems: Problem[] = [];

@@ -1,4 +1,4 @@
-/** A member of a value of unknown form; undefined where there is none. */
+/** Returns a nested property of an unvalidated value, or undefined if it is missing. */
 export function member(value: unknown, ...path: readonly string[]): unknown {
   let current = value;
   for (const key of path) {
@@ -8,7 +8,7 @@ export function member(value: unknown, ...path: readonly string[]): unknown {
   return current;
 }
 
-/** The members of a map of unknown form. */
+/** Returns the entries of an unvalidated map. */
 export function entries(value: unknown): [string, unknown][] {
   return typeof value === "object" && value !== null && !Array.isArray(value) ? Object.entries(value) : [];
 }

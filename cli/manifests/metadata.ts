@@ -1,5 +1,5 @@
 import { entries, member } from "./members.ts";
-import { nameOfType, notText, type WrongType } from "./wrong-type.ts";
+import { nameOfType, notAString, type WrongType } from "./wrong-type.ts";
 
 /** What is wrong with a field of the metadata. */
 export interface MetadataProblem extends WrongType {
@@ -8,19 +8,19 @@ export interface MetadataProblem extends WrongType {
 
 export const missing: WrongType = { message: "is missing" };
 
-/** A text that is not empty. */
-export const isText = (value: unknown): value is string => typeof value === "string" && value !== "";
+/** Whether the value is a non-empty string. */
+export const isNonEmptyString = (value: unknown): value is string => typeof value === "string" && value !== "";
 
-/** Empty texts count as nothing, as they do for the API server. */
+/** An empty string counts as unset, as it does for the API server. */
 export const isNothing = (value: unknown): boolean => value === undefined || value === null || value === "";
 
 /**
- * The first thing that is wrong with the form of an object's metadata: its names and the values of its labels and annotations are
- * texts, which the API server tells without saying which.
+ * Returns the first type error in an object's metadata. Names, label values and annotation values must be strings. The API server
+ * checks this too, but does not report which field is wrong.
  *
  * @param written how the file spells the value of a path
  */
-export function metadataFault(
+export function metadataProblem(
   metadata: unknown,
   written: (path: string) => string | undefined,
 ): MetadataProblem | undefined {
@@ -31,18 +31,18 @@ export function metadataFault(
   const wrong = noMap("metadata", metadata);
   if (wrong !== undefined) return { ...wrong, advice: "Put name on an indented line under metadata." };
   const noText = (path: string, value: unknown): MetadataProblem | undefined =>
-    typeof value === "string" || isNothing(value) ? undefined : { path, ...notText(value, written(path)) };
+    typeof value === "string" || isNothing(value) ? undefined : { path, ...notAString(value, written(path)) };
   for (const key of ["name", "generateName", "namespace"]) {
-    const fault = noText(`metadata.${key}`, member(metadata, key));
-    if (fault !== undefined) return fault;
+    const problem = noText(`metadata.${key}`, member(metadata, key));
+    if (problem !== undefined) return problem;
   }
-  if (!["name", "generateName"].some((key) => isText(member(metadata, key)))) {
+  if (!["name", "generateName"].some((key) => isNonEmptyString(member(metadata, key)))) {
     return { path: "metadata.name", ...missing, advice: "Give the object a name." };
   }
   for (const key of ["labels", "annotations"]) {
     const map = member(metadata, key);
-    const fault = noMap(`metadata.${key}`, map);
-    if (fault !== undefined) return fault;
+    const problem = noMap(`metadata.${key}`, map);
+    if (problem !== undefined) return problem;
     for (const [name, value] of entries(map)) {
       const wrongValue = noText(`metadata.${key}[${name}]`, value);
       if (wrongValue !== undefined) return wrongValue;

@@ -70,7 +70,7 @@ test("positions count from the start of the file in every document", () => {
   ]);
 });
 
-test("a text that is nested without end is a problem like any other", () => {
+test("excessive nesting is reported as an ordinary problem", () => {
   for (const text of ["- ".repeat(20_000), `a: ${"[".repeat(20_000)}`, `${"[".repeat(20_000)}${"]".repeat(20_000)}`]) {
     const { documents: read, problems: found } = parseManifests("f.yaml", text);
     expect(read).toEqual([]);
@@ -78,7 +78,7 @@ test("a text that is nested without end is a problem like any other", () => {
   }
 });
 
-test("no text makes the reader throw, and every position is inside the text", () => {
+test("no input makes the parser throw, and every position is inside the input", () => {
   const pieces = fc.constantFrom(
     "a",
     ":",

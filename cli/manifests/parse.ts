@@ -22,17 +22,17 @@ export interface Scalar {
   readonly source: string | undefined;
 }
 
-/** One document of a file, read but not judged. */
+/** One document of a file, parsed but not validated. */
 export interface ParsedDocument {
   readonly file: string;
   readonly value: unknown;
   /**
    * Where the field of a path is written, or the nearest one above it.
    *
-   * @param inText a place in the text of the field, for the place in the file; where that cannot be told, the field is meant
+   * @param inText a position inside the field's string; if it cannot be mapped to the file, the field's position is returned
    */
   at(path: string, inText?: Position): Position;
-  /** The number, the truth value or the text that is written at a path; undefined where none is. */
+  /** Returns the number, boolean or string at a path, or undefined if there is none. */
   scalar(path: string): Scalar | undefined;
   /** A line of the file, from 1. */
   line(number: number): string;
@@ -44,19 +44,19 @@ export interface Parsed {
 }
 
 /**
- * YAML as kubectl reads it, which is YAML 1.1 without its times and base-60 numbers, and without types that JSON has not. Where a
- * text is wanted, {@link keepWritten} brings back what was typed.
+ * Parses YAML as kubectl does: YAML 1.1 without timestamps, base-60 numbers, or types that JSON lacks. {@link keepWritten} then
+ * restores the typed text in string fields.
  */
 const options = {
   version: "1.1",
   prettyErrors: false,
   uniqueKeys: (a: unknown, b: unknown) => a === b || (isScalar(a) && isScalar(b) && typed(a) === typed(b)),
-  // The library would write its warnings past us.
+  // The library would otherwise print its warnings directly.
   logLevel: "error",
   customTags: (tags: readonly unknown[]) => tags.filter((tag) => !isForeign(tag)),
 } as const;
 
-/** What a key says: `y` and `on` are two of them. */
+/** Compares keys by their source text, so that `y` and `on` are different keys. */
 const typed = ({ source, value }: YamlScalar): unknown => source ?? value;
 
 const foreign = new Set(["timestamp", "binary", "omap", "pairs", "set"].map((name) => `tag:yaml.org,2002:${name}`));
@@ -85,19 +85,19 @@ export function parseManifests(file: string, text: string): Parsed {
     problems.push({ file, line: before.length, column: (before.at(-1)?.length ?? 0) + 1, message: error.message });
   }
   for (const document of read) {
-    const place = (offset: number): Position => position(lines, offset);
-    // What follows the first error of a document is mostly its echo. A warning is a tag that nobody knows.
+    const positionAt = (offset: number): Position => position(lines, offset);
+    // Later errors in a document are mostly caused by the first. A warning means an unknown tag.
     const [error] = [...document.errors, ...document.warnings];
     if (error !== undefined) {
-      problems.push({ file, ...place(error.pos[0]), message: lowerFirst(error.message) });
+      problems.push({ file, ...positionAt(error.pos[0]), message: lowerFirst(error.message) });
       continue;
     }
     const root = document.contents as Node | null;
     if (root === null) continue;
     keepWritten(document);
-    const fault = faultOf(document);
-    if (fault !== undefined) {
-      problems.push({ file, ...place(fault.offset), message: fault.message });
+    const problem = findProblem(document);
+    if (problem !== undefined) {
+      problems.push({ file, ...positionAt(problem.offset), message: problem.message });
       continue;
     }
     try {
@@ -106,13 +106,13 @@ export function parseManifests(file: string, text: string): Parsed {
       documents.push({
         file,
         value,
-        at: (path, inText) => place((inText && locateText(root, path, text, inText)) ?? locate(root, path)),
+        at: (path, inText) => positionAt((inText && locateText(root, path, text, inText)) ?? locate(root, path)),
         scalar: (path) => scalarOf(valueAt(root, path)),
         line: (number) => fileLines[number - 1] ?? "",
       });
     } catch (error) {
       // So many aliases that the document would explode.
-      problems.push({ file, ...place(root.range?.[0] ?? 0), message: lowerFirst(whyOf(error)) });
+      problems.push({ file, ...positionAt(root.range?.[0] ?? 0), message: lowerFirst(whyOf(error)) });
     }
   }
   return { documents, problems };
@@ -121,29 +121,29 @@ export function parseManifests(file: string, text: string): Parsed {
 const scalarOf = (node: unknown): Scalar | undefined =>
   isScalar(node) ? { value: node.value, source: node.source } : undefined;
 
-/** What YAML allows and JSON does not, and what the library would report without a place. */
-function faultOf(document: Document): { readonly offset: number; readonly message: string } | undefined {
-  let fault: { offset: number; message: string } | undefined;
+/** Finds constructs that YAML allows but JSON does not, and errors that the library would report without a position. */
+function findProblem(document: Document): { readonly offset: number; readonly message: string } | undefined {
+  let problem: { offset: number; message: string } | undefined;
   visit(document, {
     Pair(_, { key }) {
       if (isScalar(key) || isAlias(key)) return undefined;
-      fault = { offset: (key as Node | null)?.range?.[0] ?? 0, message: "a key must be a string" };
+      problem = { offset: (key as Node | null)?.range?.[0] ?? 0, message: "a key must be a string" };
       return visit.BREAK;
     },
     Scalar(_, { value, range }) {
       if (typeof value !== "number" || Number.isFinite(value)) return undefined;
-      fault = { offset: range?.[0] ?? 0, message: "a number must be finite" };
+      problem = { offset: range?.[0] ?? 0, message: "a number must be finite" };
       return visit.BREAK;
     },
     Alias(_, alias, path) {
       const target = alias.resolve(document);
       if (target !== undefined && !path.includes(target)) return undefined;
       const message = target === undefined ? "undefined anchor" : "an alias cannot appear inside its own anchor";
-      fault = { offset: alias.range?.[0] ?? 0, message: `${message} &${alias.source}` };
+      problem = { offset: alias.range?.[0] ?? 0, message: `${message} &${alias.source}` };
       return visit.BREAK;
     },
   });
-  return fault;
+  return problem;
 }
 
 function position(lines: LineCounter, offset: number): Position {
@@ -153,7 +153,7 @@ function position(lines: LineCounter, offset: number): Position {
 
 const whyOf = (error: unknown): string => errorMessage(error);
 
-/** Messages stand behind a colon. */
+/** Formats a message to follow a colon. */
 function lowerFirst(message: string): string {
   return `${message.charAt(0).toLowerCase()}${message.slice(1)}`.replace(/\.$/, "");
 }

@@ -1,9 +1,9 @@
 import { identifierPattern } from "#api/kinds/job.ts";
 import { patterns } from "#api/schema.ts";
 import type { Scalar } from "./parse.ts";
-import { notText, type WrongType } from "./wrong-type.ts";
+import { notAString, type WrongType } from "./wrong-type.ts";
 
-/** What a text must be, for patterns that several fields share. */
+/** Plain-language descriptions of the patterns that several fields share. */
 const words: ReadonlyMap<string, string> = new Map([
   [patterns.duration, "Use a duration such as 250ms, 90s, 5m or 1h30m."],
   [
@@ -21,7 +21,7 @@ const words: ReadonlyMap<string, string> = new Map([
 
 const mismatch = /^(Invalid value: .*?): \S+ in body should match '(.*)'$/s;
 
-/** Names that Kubernetes checks itself, with the pattern behind the words of its message. */
+/** Matches the message for an invalid name that Kubernetes validates itself. */
 const badName = /^(Invalid value: .*?): a lowercase RFC 1123 (subdomain|label) must consist of /s;
 
 /** Types as the API server calls them. */
@@ -37,14 +37,14 @@ const types: Readonly<Record<string, string>> = {
 
 const wrongType = /^Invalid value: "\w+": (\S+) in body must be of type (\w+): "(\w+)"$/;
 
-/** What people write as a single text, and is a list here. */
+/** List fields that users often write as a single string. */
 const lists: Readonly<Record<string, string>> = {
   needs: "Use a list: needs: [JOB].",
   options: "Use a list: options: [VALUE, VALUE].",
   steps: "Start each step with a dash.",
 };
 
-/** What people write as a list or a map, and is a single text here. */
+/** String fields that users often write as a list or a map. */
 const texts: Readonly<Record<string, string>> = {
   "runs-on": "Specify the name of one Runtime.",
   shell: "Use bash, sh, python or node.",
@@ -53,20 +53,20 @@ const texts: Readonly<Record<string, string>> = {
 function typeInWords(message: string, scalar: Scalar | undefined): WrongType | undefined {
   const [, path = "", wanted = "", found = ""] = wrongType.exec(message) ?? [];
   if (types[wanted] === undefined) return undefined;
-  if (wanted === "string" && isQuotable(scalar?.value)) return notText(scalar?.value, scalar?.source);
+  if (wanted === "string" && isQuotable(scalar?.value)) return notAString(scalar?.value, scalar?.source);
   const field = path.split(".").at(-1) ?? "";
   const advice = wanted === "array" ? lists[field] : wanted === "string" ? (texts[field] ?? quoted) : undefined;
   const text = `must be ${types[wanted]}, but is ${types[found] ?? found}`;
   return advice === undefined ? { message: text } : { message: text, advice };
 }
 
-/** What is a text as soon as quotes stand around it. */
+/** Whether quoting the value would make it a string. */
 const isQuotable = (value: unknown): boolean => typeof value === "number" || typeof value === "boolean";
 
 const quoted = "Use a string. Put numbers, true and false in quotes.";
 
 /**
- * The message of the API server about a text that does not match its pattern, with words for the pattern where there are some.
+ * Rewrites the API server's message about a wrong type or a pattern mismatch in plain language, if a description is available.
  *
  * @param scalar what the file has in the field
  */

@@ -25,7 +25,7 @@ function plan(...documents: string[]) {
   };
 }
 
-test("a WorkflowAction is nothing to run", async () => {
+test("a WorkflowAction cannot be run", async () => {
   const asks =
     "apiVersion: kruntimes.io/v1alpha1\nkind: WorkflowAction\nmetadata: {name: a}\nspec: {workflowRef: {name: ci-1}, action: Stop}\n";
   expect(await problemsOf(() => planOf(manifestsOf(joined(runtime, workflow, asks))))).toEqual([
@@ -33,7 +33,7 @@ test("a WorkflowAction is nothing to run", async () => {
   ]);
 });
 
-test("what others refer to is created first, and otherwise the order of the files is kept", () => {
+test("referenced objects are created first, and otherwise the file order is kept", () => {
   const other = run.replace("hello", "bye");
   expect(plan(workflowRun, run, other, workflow, action, workspace, runtime, claim, secret)).toEqual({
     definitions: [
@@ -61,7 +61,7 @@ const header = "apiVersion: kruntimes.io/v1alpha1\nkind: Workflow\n";
 const deploy = workflow.replace("name: ci", "name: deploy");
 const ship = `${header}metadata: {name: ship}\nspec: {jobs: {ship: {uses: deploy, with: {env: staging}}}}\n`;
 
-test("a Workflow that another one uses is not executed by itself, unless it is asked for", () => {
+test("a called Workflow is not executed separately, unless it is selected", () => {
   const manifests = manifestsOf(joined(runtime, deploy, ship));
   const started = (asked?: string[]) =>
     planOf(manifests, asked).executions.map(({ object }) => object.metadata.generateName);
@@ -76,7 +76,7 @@ test("a Workflow of the same name in another namespace is not the one that is us
   expect(plan(runtime, there, deploy, other, ship).executions).toEqual(["WorkflowRun deploy-", "WorkflowRun ship-"]);
 });
 
-test("a Run beside a Workflow is what is executed", () => {
+test("if the files contain a Run and a Workflow, only the Run is executed", () => {
   expect(plan(runtime, workflow, run).executions).toEqual(["Run hello"]);
 });
 
@@ -92,7 +92,7 @@ test.each(Object.entries(nothing))("nothing to run: %s", (_, { documents, want }
   expect(() => plan(...documents)).toThrow(want);
 });
 
-test("references that lead nowhere are refused before anything is started", async () => {
+test("unresolved references are rejected before anything starts", async () => {
   expect(await problemsOf(() => plan(workflow))).toEqual([
     "f.yaml:7:7: Runtime bash is not defined in the files. The files define no Runtimes. Include the file that defines bash.",
   ]);

@@ -23,11 +23,11 @@ export type Execution =
   | { readonly kind: "WorkflowRun"; readonly object: WorkflowRun; readonly manifest: Manifest };
 
 /**
- * Decides what to do with the manifests. Runs and WorkflowRuns are executed as they are; when there are none, every Workflow is
- * executed once that no other one uses: what is used gets its inputs there, and by itself would run with its defaults.
+ * Decides what to execute. Runs and WorkflowRuns are executed as written. If there are none, each Workflow that no other Workflow
+ * calls is executed once. A called Workflow is skipped, because it gets its inputs from its caller.
  *
- * @param asked names of Workflows: these are executed, used or not, and nothing else is
- * @throws ManifestError for references that lead nowhere; CliError when there is nothing to execute.
+ * @param asked if not empty, exactly these Workflows are executed
+ * @throws ManifestError for unresolved references; CliError if there is nothing to execute
  */
 export function planOf(manifests: readonly Manifest[], asked: readonly string[] = []): Plan {
   const problems = missingReferences(manifests);
@@ -35,7 +35,10 @@ export function planOf(manifests: readonly Manifest[], asked: readonly string[] 
   return orderedPlan(manifests, asked);
 }
 
-/** The same for a cluster that may hold more than the manifests. @throws CliError when there is nothing to execute, ManifestError for WorkflowActions */
+/**
+ * Like {@link planOf}, for a cluster that may contain other objects. @throws CliError if there is nothing to execute, ManifestError
+ * for WorkflowActions
+ */
 export function orderedPlan(manifests: readonly Manifest[], asked: readonly string[] = []): Plan {
   const asking = manifests.filter(({ resource }) => resource.kind === workflowActions.kind);
   if (asking.length > 0) {
@@ -61,7 +64,7 @@ export function orderedPlan(manifests: readonly Manifest[], asked: readonly stri
 
 const isWorkflow = ({ resource }: Manifest) => resource.kind === workflows.kind;
 
-/** Workflows that no other one uses. Where they use each other in a circle these are all: the API server says what is wrong. */
+/** Returns the Workflows that no other Workflow calls. For a cycle, returns all of them, so that the API server reports it. */
 function unused(held: readonly Manifest[]): readonly Manifest[] {
   const key = (namespace: unknown, name: unknown) => JSON.stringify([namespace, name]);
   const used = new Set(
@@ -82,11 +85,11 @@ function named(name: string, held: readonly Manifest[]): Manifest {
 }
 
 function toExecution(manifest: Manifest): Execution {
-  // The API server judges the form of spec; until then the type is a promise that nobody has checked.
+  // The API server validates the spec later. Until then, this cast is unchecked.
   return { kind: manifest.resource.kind, object: manifest.object, manifest } as unknown as Execution;
 }
 
-/** One execution of a Workflow, under a name that the server makes up. */
+/** One execution of a Workflow, with a generated name. */
 function startOf(manifest: Manifest): Execution {
   const { name, namespace } = manifest.object.metadata;
   const metadata = { generateName: `${name}-`, ...(namespace === undefined ? {} : { namespace }) };

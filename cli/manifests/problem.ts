@@ -1,4 +1,4 @@
-/** A place in a text, from 1. */
+/** A position in a file, counting from 1. */
 export interface Position {
   readonly line: number;
   readonly column: number;
@@ -18,7 +18,7 @@ export function formatProblem({ file, line, column, message, advice }: Problem):
   return `${file}:${line}:${column}: ${message}${advice === undefined ? "" : `. ${advice}`}`;
 }
 
-/** In the order in which a reader meets them; what stands twice is named once. */
+/** Sorts problems by file and position, and removes duplicates. */
 export function formatProblems(problems: readonly Problem[]): string[] {
   const files = [...new Set(problems.map(({ file }) => file))];
   const sorted = problems.toSorted(

@@ -29,7 +29,7 @@ test("files, directories and standard input are read in the order given, each on
   expect(manifests.map((one) => `${one.file} ${nameOf(one)}`)).toEqual(["dir/a.yaml Workflow ci", "stdin Run hello"]);
 });
 
-test("of a directory the manifests are read, by name", async () => {
+test("the manifests in a directory are read in name order", async () => {
   const manifests = await readManifests(["dir"], undefined, files);
   expect(manifests.map((one) => `${one.file} ${nameOf(one)}`)).toEqual([
     "dir/a.yaml Workflow ci",
@@ -38,7 +38,7 @@ test("of a directory the manifests are read, by name", async () => {
   ]);
 });
 
-test("the problems of all files are told together", async () => {
+test("the problems in all files are reported together", async () => {
   expect(
     await problemsOf(() => readManifests(["worse.yaml", "runtime.yaml", "bad.yaml", "-"], undefined, files)),
   ).toEqual([
@@ -73,7 +73,7 @@ test.each(Object.entries(unreadable))("%s", async (_, { path, want }) => {
   expect(errorLines(error as CliError)).toEqual(want);
 });
 
-test("a file that may not be read says so", async () => {
+test("an unreadable file is reported as permission denied", async () => {
   const locked = { ...files, read: () => Promise.reject(Object.assign(new Error("EACCES"), { code: "EACCES" })) };
   await expect(readManifests(["runtime.yaml"], undefined, locked)).rejects.toThrow(
     "cannot read runtime.yaml: permission denied",
@@ -96,7 +96,7 @@ test.each([
   expect(manifest?.object).toMatchObject({ kind: "Secret", stringData: { a: "ü" } });
 });
 
-test("a script that was saved by Windows has lines as shells want them", async () => {
+test("Windows line endings in a script are converted to LF", async () => {
   const files = { ...fakeFiles({ "job.sh": "" }), read: async () => Buffer.from("#!/bin/bash\r\necho hello\r\n") };
   expect(await readScript("job.sh", files)).toBe("#!/bin/bash\necho hello\n");
 });
@@ -108,7 +108,7 @@ test.each([
   expect(await readScript("job.sh", fakeFiles({ "job.sh": text }))).toBe(script);
 });
 
-test("objects of a List are read one by one, without what a server wrote into them", async () => {
+test("the objects in a List are read individually, without server-set fields", async () => {
   const item = (name: string) => `
 - apiVersion: v1
   kind: Secret

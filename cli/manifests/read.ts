@@ -10,13 +10,13 @@ import { duplicates, type Manifest, toManifest } from "./manifest.ts";
 import { parseManifests } from "./parse.ts";
 import { formatProblem, ManifestError, type Problem } from "./problem.ts";
 
-/** Ends of the names that are read from a directory. */
+/** The extensions of the files that are read from a directory. */
 const manifestName = /\.(ya?ml|json)$/i;
 
 export interface ReadOptions {
-  /** Where the jobs of GitHub workflows are to run; default here. */
+  /** Where the jobs of GitHub workflows run. The default is this machine. */
   readonly machines?: Machines;
-  /** Told what goes another way than the files say, one line each. */
+  /** Called with one line for each warning. */
   readonly warn?: (line: string) => void;
 }
 
@@ -40,7 +40,7 @@ export async function readManifests(
 }
 
 /**
- * The same with what is wrong beside what can be read.
+ * Like {@link readManifests}, but returns the problems along with the objects that could be read.
  * @throws CliError when a file cannot be read.
  */
 export async function parseFiles(
@@ -75,7 +75,7 @@ export async function parseFiles(
   return { manifests, problems, warnings };
 }
 
-/** One machine serves all workflows of GitHub, and one that others call may be named, too. */
+/** Detects repeats: GitHub workflows share one Runtime, and a called workflow may also be listed on the command line. */
 function isThere({ resource, object, file }: Manifest, all: readonly Manifest[]): boolean {
   const isSameFile = (other: string) => resolve(other) === resolve(file);
   return all.some(
@@ -87,7 +87,7 @@ function isThere({ resource, object, file }: Manifest, all: readonly Manifest[])
 }
 
 /**
- * A script from a file, or from standard input (`-`). Its lines end as shells want it, however they were saved.
+ * Reads a script from a file, or from standard input (`-`), and converts its line endings to LF.
  * @throws CliError when it cannot be read
  */
 export async function readScript(path: string, files: InputFiles): Promise<string> {

@@ -14,8 +14,8 @@ interface Reference {
 }
 
 /**
- * References to objects that are in none of the files. A temporary cluster holds nothing else, so a Run would wait for them in
- * vain; on a cluster that lives on they may come later, which is why the API server does not refuse them.
+ * Finds references to objects that are not in the files. A temporary cluster contains nothing else, so a Run would wait forever. The
+ * API server accepts such references, because on a persistent cluster the objects may be created later.
  */
 export function missingReferences(manifests: readonly Manifest[]): Problem[] {
   return manifests.flatMap((manifest) =>
@@ -88,7 +88,7 @@ function ofJobs(spec: unknown): Reference[] {
   });
 }
 
-/** A variable that is optional does without. */
+/** Optional variables do not require their Secret or ConfigMap. */
 function ofVariables(spec: unknown): Reference[] {
   const env = member(spec, "env");
   if (!Array.isArray(env)) return [];

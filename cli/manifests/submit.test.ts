@@ -36,7 +36,7 @@ ${job}
       steps: [{name: make, run: make}]
 `;
 
-test("what was taken out of the file of a Workflow is gone on the server", async () => {
+test("a field that is removed from a Workflow's file is removed on the server", async () => {
   const { client, put } = setup();
   const whole = `${workflow("      env: {LEVEL: high}\n      continue-on-error: true")}    deploy:
       runs-on: bash
@@ -53,7 +53,7 @@ test("what was taken out of the file of a Workflow is gone on the server", async
   expect(await put(workflow(""))).toBe("Workflow ci unchanged");
 });
 
-test("what others wrote into a definition stays: finalizers, their labels, its status", async () => {
+test("finalizers, labels and status that other clients wrote are kept", async () => {
   const { client, put } = setup();
   await put(workflow(""));
   const ref = { name: "ci", namespace: "default" };
@@ -63,7 +63,7 @@ test("what others wrote into a definition stays: finalizers, their labels, its s
   expect(metadata).toMatchObject({ finalizers: ["example.com/keep"], labels: { team: "a", theirs: "b" } });
 });
 
-test("a Runtime keeps the replicas that it was scaled to while its file names none", async () => {
+test("a Runtime keeps its scaled replica count if its file does not set one", async () => {
   const { client, put } = setup();
   const runtime = (more: string) => `apiVersion: kruntimes.io/v1alpha1
 kind: Runtime
@@ -82,7 +82,7 @@ ${more}`;
   expect((await client.of(runtimes).get(ref)).spec.replicas).toBe(2);
 });
 
-test("keys of a Secret go with their line; what the server filled into a claim stays", async () => {
+test("keys removed from a Secret's file are deleted, but server-set fields of a claim are kept", async () => {
   const { client, put } = setup();
   const secret = (data: string) => `apiVersion: v1\nkind: Secret\nmetadata: {name: s}\nstringData: {${data}}\n`;
   await put(secret("a: x, b: y"));

@@ -14,7 +14,7 @@ import { entries, member } from "./members.ts";
 const platform =
   process.platform === "darwin" ? /^macos/i : process.platform === "win32" ? /^windows/i : /^(ubuntu|linux)/i;
 
-/** Whether a label of `runs-on` fits. */
+/** Whether a `runs-on` label matches this machine. */
 export const isThisMachine = (label: string): boolean => platform.test(label) || label === "self-hosted";
 
 /** What built-in actions need to know. @param directory of the working tree */
@@ -27,7 +27,10 @@ export function runnerHere(directory: string): Record<string, string> {
   };
 }
 
-/** Our own kinds for a local run: built-in actions get the working tree, and runners and images that no file defines are this machine. */
+/**
+ * Adapts manifests for a local run. Built-in actions get the working tree, and runners and images that no file defines map to this
+ * machine.
+ */
 export async function onThisMachine(manifests: readonly Manifest[], files: InputFiles): Promise<Manifest[]> {
   const all = [...manifests];
   for (const [index, manifest] of manifests.entries()) {
@@ -55,11 +58,14 @@ export async function onThisMachine(manifests: readonly Manifest[], files: Input
     if (!isMap(spec) || !jobs.some(([, job]) => usesBuiltIn(job))) continue;
     const runner = Object.entries(runnerHere((await files.repositoryOf(manifest.file)).directory));
     const env = Object.fromEntries(runner.filter(([name]) => member(spec, "env", name) === undefined));
-    const told = jobs.map(([id, job]) => [
+    const updatedJobs = jobs.map(([id, job]) => [
       id,
       usesBuiltIn(job) ? { ...job, env: { ...env, ...(job.env as Map_) } } : job,
     ]);
-    all[index] = { ...manifest, object: { ...manifest.object, spec: { ...spec, jobs: Object.fromEntries(told) } } };
+    all[index] = {
+      ...manifest,
+      object: { ...manifest.object, spec: { ...spec, jobs: Object.fromEntries(updatedJobs) } },
+    };
   }
   return all;
 }
@@ -67,7 +73,7 @@ export async function onThisMachine(manifests: readonly Manifest[], files: Input
 const usesBuiltIn = (job: unknown): job is Map_ =>
   isMap(job) && Array.isArray(job.steps) && job.steps.some((step) => isBuiltIn(String(member(step, "uses"))));
 
-/** A Runtime that is this machine, and the place of its artifacts. */
+/** Returns a Runtime for this machine, and the claim for its artifacts. */
 export function machineObjects(
   name: string,
   namespace: string,

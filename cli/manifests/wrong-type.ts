@@ -4,7 +4,7 @@ export interface WrongType {
   readonly advice?: string;
 }
 
-/** Kinds of values as people call them. */
+/** Describes the type of a value for an error message. */
 export function nameOfType(value: unknown): string {
   if (value === null || value === undefined) return "empty";
   if (Array.isArray(value)) return "a list";
@@ -13,11 +13,11 @@ export function nameOfType(value: unknown): string {
 }
 
 /**
- * Why a value is no text.
+ * Explains why a value is not a string.
  *
- * @param written how the file spells it; undefined where that cannot be told
+ * @param written the value's source text, or undefined if it is unknown
  */
-export function notText(value: unknown, written: string | undefined): WrongType {
+export function notAString(value: unknown, written: string | undefined): WrongType {
   if (typeof value !== "number" && typeof value !== "boolean") {
     return { message: `must be a string, but is ${nameOfType(value)}` };
   }

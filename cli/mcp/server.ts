@@ -15,7 +15,7 @@ export interface McpServerDeps {
 
 const textResult = (text: string, isError = false) => ({ content: [{ type: "text" as const, text }], isError });
 
-/** The tools of a sandbox for language-model agents. An error of a tool is an answer that the model reads. */
+/** Creates an MCP server with the sandbox tools. A tool error is returned as a result, so that the model can read it. */
 export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpServerDeps): McpServer {
   const server = new McpServer(
     { name: "kruntimes", version },

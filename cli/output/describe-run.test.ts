@@ -30,7 +30,7 @@ const event: Event = {
   reportingController: "kruntimes.io/scheduler",
 };
 
-test("a Run that failed: why, what to do, what was before, and what it left", () => {
+test("a failed Run shows its reason, advice, earlier attempts and results", () => {
   const run = { ...failed, metadata: { ...failed.metadata, labels: { a: "b" }, creationTimestamp: at(0) } };
   expect(
     describeRun(run, [event], start + 10_000)
@@ -67,7 +67,7 @@ test("a Run that failed: why, what to do, what was before, and what it left", ()
   ]);
 });
 
-test("what is not there is left out", () => {
+test("empty fields are omitted", () => {
   const lines = describeRun(aRun("a", undefined), [], start);
   expect(lines).toEqual(["Name:      a", "Namespace: default", "Runtime:   bash"]);
 });

@@ -7,7 +7,7 @@ import { tableLines } from "./table.ts";
 
 type Field = readonly [label: string, value: string | number | undefined];
 
-/** Everything about a Run, for people. */
+/** Formats the output of `krt describe` for a Run. */
 export function describeRun(run: Run, events: readonly Event[], now: number): string[] {
   const { metadata, spec, status } = run;
   const policy = spec.retryPolicy;
@@ -53,7 +53,7 @@ export function describeRun(run: Run, events: readonly Event[], now: number): st
   ];
 }
 
-/** Labels and values, the values below each other; what has no value is left out. */
+/** Formats labels with aligned values, and omits fields without a value. */
 export function fields(all: readonly Field[]): string[] {
   const shown = all.filter(([, value]) => value !== undefined && value !== "");
   const width = shown.reduce((longest, [label]) => Math.max(longest, label.length), 0) + 2;

@@ -73,14 +73,14 @@ test.each([
   expect(out + err).toMatch(/\\(u001b|e)\[2J/);
 });
 
-test("another program gets the very bytes that it asks for", async () => {
+test("machine-readable output is written byte for byte", async () => {
   const asked = ["get", "ended", "-o", "jsonpath={.status.message}"];
   expect((await krt(asked, { isTerminal: false })).out.trimEnd()).toBe(steering);
   const { out } = await krt(["get", "ended", "-o", "json"], { isTerminal: false });
   expect(JSON.parse(out).status.message).toBe(steering);
 });
 
-test("our own colors stay where they are wanted, those of others never", () => {
+test("krt's colors are kept when enabled, and colors in untrusted text never are", () => {
   const text = `${paint("ok", "green")}\t\u001b[7mreversed\n`;
   for (const [color, shown] of [
     [true, `${paint("ok", "green")}\t\\u001b[7mreversed\n`],

@@ -2,7 +2,7 @@ import { printableLines } from "#sdk/text.ts";
 import type { Output } from "../environment.ts";
 import type { Format } from "./format.ts";
 
-/** A stream that keeps the promise of {@link Output}: whatever a command writes as text cannot steer the terminal. */
+/** Wraps a stream to enforce the contract of {@link Output}: strings cannot control the terminal. */
 export function forPeople(stream: Output): Output {
   return {
     write: (text) => stream.write(typeof text === "string" ? printableLines(text, stream.color) : text),
@@ -18,7 +18,7 @@ export function forPeople(stream: Output): Output {
   };
 }
 
-/** Writes what was asked for in a format: data comes to other programs as it is, and is made safe for people only. */
+/** Writes formatted output. Machine-readable data is written unchanged, unless it goes to a terminal. */
 export function writeAs(format: Format["as"], out: Output, text: string): void {
   out.write(format === "table" || out.isTerminal ? text : Buffer.from(text));
 }

@@ -42,7 +42,7 @@ test("with all namespaces the first column is the namespace", async () => {
 
 const typed = { apiVersion: "kruntimes.io/v1alpha1", kind: "Run", ...run };
 
-test("data has the type of each object, and a List where a list was asked for", async () => {
+test("data formats include each object's type, and use a List when a list was requested", async () => {
   expect(JSON.parse(await shown("json"))).toEqual(typed);
   expect(JSON.parse(await shown("json", { list: true }))).toEqual({
     apiVersion: "v1",

@@ -41,7 +41,7 @@ export interface ShowOptions {
   readonly now: number;
   /** Whether objects are of several namespaces. */
   readonly allNamespaces?: boolean;
-  /** A list was asked for, not an object: data formats show a List then, however many there are. */
+  /** Whether the user requested a list. If so, data formats print a List, even for a single object. */
   readonly list: boolean;
 }
 
@@ -64,7 +64,7 @@ export async function show(objects: readonly KubeObject[], options: ShowOptions)
 
 const lines = (texts: readonly string[]) => texts.map((text) => `${text}\n`).join("");
 
-/** Items of lists come without their type, which is what tells people what they look at. */
+/** Adds `apiVersion` and `kind`, which the items of a list do not have. */
 function data(objects: readonly KubeObject[], { resource, list }: ShowOptions): unknown {
   const typed = objects.map((object) => ({ apiVersion: apiVersionOf(resource), kind: resource.kind, ...object }));
   return list || typed.length !== 1 ? { apiVersion: "v1", kind: "List", metadata: {}, items: typed } : typed[0];
@@ -76,7 +76,7 @@ async function table(
   { resource, now, allNamespaces = false }: ShowOptions,
   wide: boolean,
 ): Promise<string[]> {
-  // Columns stand beside the schemas, and what describes schemas is large.
+  // Loaded lazily, because the columns are defined with the schemas, which need a large library.
   const { kinds } = await import("#api/crd/kinds.ts");
   const kind = Object.values(kinds).find((entry) => entry.resource.plural === resource.plural);
   const columns = (kind?.columns ?? []).filter(({ priority }) => wide || priority === undefined).map(readerOf);

@@ -49,6 +49,6 @@ const mistakes = {
   "a function": "{.a.length()}",
 };
 
-test.each(Object.entries(mistakes))("%s is refused", (_, template) => {
+test.each(Object.entries(mistakes))("%s is rejected", (_, template) => {
   expect(() => compileTemplate(template)).toThrow(CliError);
 });

@@ -1,4 +1,4 @@
-/** Lines with aligned columns, three spaces apart as kubectl has them; the last column is as long as it is. */
+/** Aligns columns three spaces apart, as kubectl does. The last column is not padded. */
 export function tableLines(headers: readonly string[], rows: readonly (readonly string[])[]): string[] {
   const lines = [headers, ...rows];
   const widths = headers.map((_, column) =>

@@ -9,15 +9,15 @@ import { noneUsed, type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
 import { stepLabel } from "./label.ts";
 import { isMany, type View, type Wait } from "./view.ts";
 
-/** One thing that has a phase, in the words of a line. */
+/** The phase of a step, job or Run, and the line that reports it. */
 interface Fact {
   readonly phase: string;
   readonly line: string;
 }
 
 /**
- * What happened between two views, one line each: `build/checkout Running`, `build/checkout Succeeded 0.2s`. It is a comparison of
- * states, so views that were never seen in between cost lines, never wrong ones.
+ * Returns one line for each change between two views: `build/checkout Running`, `build/checkout Succeeded 0.2s`. It compares states,
+ * so a missed view can omit lines but never produces a wrong one.
  */
 export function changeLines(before: View | undefined, after: View): string[] {
   const old = before === undefined ? new Map<string, Fact>() : factsOf(before);
@@ -25,8 +25,8 @@ export function changeLines(before: View | undefined, after: View): string[] {
   for (const [key, { phase, line }] of factsOf(after)) {
     if (old.get(key)?.phase !== phase) lines.push(line);
   }
-  const told = new Set((before?.waits ?? []).map(waitKey));
-  return [...lines, ...after.waits.filter((wait) => !told.has(waitKey(wait))).map(waitLine)];
+  const reported = new Set((before?.waits ?? []).map(waitKey));
+  return [...lines, ...after.waits.filter((wait) => !reported.has(waitKey(wait))).map(waitLine)];
 }
 
 const waitKey = ({ label, reason }: Wait) => `${label}\n${reason}`;
@@ -51,11 +51,11 @@ type Label = (path: readonly string[]) => string;
 function* workflowFacts(
   run: WorkflowRun,
   used: UsedRuns,
-  around: readonly string[],
+  parents: readonly string[],
   label: Label,
 ): Iterable<[string, Fact]> {
   for (const [id, job] of Object.entries(run.status?.jobs ?? {})) {
-    const path = [...around, id];
+    const path = [...parents, id];
     const key = `${run.metadata.uid}/${id}`;
     for (const former of job.attempts ?? []) {
       yield fact(`${key} ${former.number}`, label(path), { ...former, attempt: former.number });
@@ -69,7 +69,7 @@ function* workflowFacts(
     }
     const child = usedBy(job, used, path.length);
     if (child !== undefined) yield* workflowFacts(child, used, path, label);
-    // While a job runs, its steps say more than it does.
+    // While a job is running, only its steps are reported.
     if (hasEnded(job.phase)) yield fact(`${key} ${job.attempt ?? 1}`, label(path), job);
   }
 }
@@ -89,10 +89,10 @@ type ReportedStatus = Pick<
   readonly phase: string;
 };
 
-function fact(key: string, label: string, told: ReportedStatus): [string, Fact] {
-  const { phase, attempt = 1 } = told;
+function fact(key: string, label: string, status: ReportedStatus): [string, Fact] {
+  const { phase, attempt = 1 } = status;
   const number = attempt > 1 ? ` (attempt ${attempt})` : "";
-  const line = `${label} ${phase}${number}${durationOf(told)}${whyOf(told)}`;
+  const line = `${label} ${phase}${number}${durationOf(status)}${whyOf(status)}`;
   return [key, { phase: `${phase} ${attempt}`, line }];
 }
 
@@ -102,7 +102,7 @@ function durationOf({ startTime, completionTime }: ReportedStatus): string {
   return ` ${formatDuration(Math.max(0, Math.round((end - start) / 10) * 10))}`;
 }
 
-/** Reason and the first line of the message; what runs or went well needs none. */
+/** Returns the reason and the first line of the message, except for the phases Running and Succeeded. */
 function whyOf({ phase, reason, message }: ReportedStatus): string {
   if (phase === "Succeeded" || phase === "Running" || (reason === undefined && message === undefined)) return "";
   const [first = ""] = (message ?? "").split("\n");

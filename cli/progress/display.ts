@@ -6,10 +6,10 @@ export interface Display {
   /** Something has changed, or time has passed. */
   update(view: View): void;
   log(line: LogLine): void;
-  /** One line in our own words. */
+  /** Prints a message from krt itself. */
   note(text: string): void;
-  /** Whether somebody else writes on the terminal now: then everything waits. */
+  /** Pauses or resumes drawing, while something else such as a prompt uses the terminal. */
   hold(isHeld: boolean): void;
-  /** Nothing follows. What was held back is shown, what was drawn goes. */
+  /** Flushes pending output and erases the live display. Call it last. */
   end(): void;
 }

@@ -31,7 +31,7 @@ const view: View = {
   waits: [{ label: "build/a", reason: "WorkspaceNotBound", text: "no Pod" }],
 };
 
-test("trees of workflows, Runs, and what waits for long", () => {
+test("a frame shows workflow trees, Runs and long waits", () => {
   expect(frame(view, options)).toEqual([
     "● ci-1  Running",
     "├─ ✖ test  Failed  1s",
@@ -44,7 +44,7 @@ test("trees of workflows, Runs, and what waits for long", () => {
   ]);
 });
 
-test("jobs keep the places that the graph gives them", () => {
+test("jobs stay in dependency order", () => {
   const lines = frame(view, { ...options, orderOf: (name) => (name === "ci-1" ? ["build", "test"] : undefined) });
   expect(lines.filter((line) => /^[├└]/.test(line)).map((line) => line.split(" ")[2])).toEqual(["build", "test"]);
 });
@@ -53,7 +53,7 @@ test("no line reaches the last column", () => {
   for (const line of frame(view, { ...options, columns: 20 })) expect([...line].length).toBeLessThan(20);
 });
 
-test("a small terminal shows the end, and says what is missing", () => {
+test("a small terminal shows the last lines and the number of hidden lines", () => {
   expect(frame(view, { ...options, rows: 5 })).toEqual([
     "… 3 more lines above",
     "└─ ● build  Running",

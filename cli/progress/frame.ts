@@ -18,13 +18,13 @@ export interface FrameOptions {
 /** Order of the jobs of a WorkflowRun by its name, where it is known. */
 export type OrderOf = (workflowRun: string) => readonly string[] | undefined;
 
-/** What stands on the terminal while things run: at most as many lines as it has, none longer than it is wide. */
+/** Renders one frame of the live display, truncated to the height and width of the terminal. */
 export function frame(view: View, { now, color, columns, rows, orderOf }: FrameOptions): string[] {
   // The last column is left free: some terminals wrap when it is written.
   const width = Math.max(1, columns - 1);
   const used = view.used && new Map([...view.used].map(([name, run]) => [name, withoutWaits(run)]));
-  const room = Math.max(1, rows - 1);
-  const height = Math.ceil(room / view.workflowRuns.length);
+  const maxLines = Math.max(1, rows - 1);
+  const height = Math.ceil(maxLines / view.workflowRuns.length);
   const lines = [
     ...view.workflowRuns.flatMap((run) => {
       const order = orderOf(run.metadata.name);
@@ -40,15 +40,15 @@ export function frame(view: View, { now, color, columns, rows, orderOf }: FrameO
     ...view.runs.flatMap((run) => renderRun(run, { now, color, width })),
     ...view.waits.map((wait) => painted(cut(waitLine(wait), width), color)),
   ];
-  if (lines.length <= room) return lines;
-  const hidden = lines.length - room + 1;
-  // The end is where things happen.
+  if (lines.length <= maxLines) return lines;
+  const hidden = lines.length - maxLines + 1;
+  // Keep the end, where the latest changes are.
   return [cut(`… ${hidden} more lines above`, width), ...lines.slice(hidden)];
 }
 
 /**
- * Without the reasons of what goes on: every job waits for a moment when it begins, and that is no news. What waits for long
- * stands in the view's waits.
+ * Removes the reasons of unfinished jobs and steps, because every job waits briefly when it starts. Long waits appear in the view's
+ * `waits` instead.
  */
 function withoutWaits(run: WorkflowRun): WorkflowRun {
   const jobs = Object.entries(run.status?.jobs ?? {}).map(([id, job]) => {

@@ -5,9 +5,9 @@ import { noneUsed, type UsedRuns } from "#sdk/workflows/used-runs.ts";
 import { maxLevels } from "#workflows/uses.ts";
 
 /**
- * `build/test`: how a step is called in lines of progress and before its output.
+ * Returns a step's label, such as `build/test`, for progress lines and output prefixes.
  *
- * @param path the job and the step, and before them the jobs that lead to it
+ * @param path the calling jobs, if any, followed by the job and the step
  */
 export function stepLabel(workflowRun: string, path: readonly string[], many: boolean): string {
   const name = path.join("/");
@@ -15,7 +15,7 @@ export function stepLabel(workflowRun: string, path: readonly string[], many: bo
 }
 
 /**
- * How a Run is called: by its job and step, or by its own name where it has none.
+ * Returns a Run's label: its job and step, or its name if it is not part of a workflow.
  *
  * @param many whether labels need the name of the WorkflowRun
  * @param used the WorkflowRuns that are jobs of others
@@ -27,10 +27,10 @@ export function labelOf(run: Run, many: boolean, used: UsedRuns = noneUsed): str
   if (owner === undefined || job === undefined || step === undefined) return run.metadata.name;
   const path = [job, step];
   for (let level = 1; level < maxLevels; level++) {
-    const around = used.get(owner);
-    const next = around && ownerOf(around);
+    const parent = used.get(owner);
+    const next = parent && ownerOf(parent);
     if (next === undefined) break;
-    path.unshift(around?.metadata.labels?.[labels.job] ?? owner);
+    path.unshift(parent?.metadata.labels?.[labels.job] ?? owner);
     owner = next;
   }
   return stepLabel(owner, path, many);

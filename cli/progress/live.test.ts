@@ -27,7 +27,7 @@ function setup(width = 80) {
   return { out, clock, display, see };
 }
 
-test("what runs is drawn in place, and times count up", () => {
+test("running steps are redrawn in place, and their durations count up", () => {
   const { display, see } = setup();
   display.update(runs("a", "b"));
   expect(see(0)).toEqual(["● a  Running  0s", "● b  Running  0s"]);
@@ -69,7 +69,7 @@ test("a flood of changes is drawn a few times only", () => {
   expect(drawings).toBeLessThanOrEqual(21);
 });
 
-test("at the end the drawing goes, what was said stays, and nothing is left to do", () => {
+test("at the end the drawing is erased, printed lines stay, and no timer is left", () => {
   const { out, clock, display, see } = setup();
   display.update(runs("a"));
   see(60);

@@ -7,7 +7,7 @@ import { type LogLine, separator, terminalText } from "./log-line.ts";
 import { Screen } from "./screen.ts";
 import type { View } from "./view.ts";
 
-/** Shortest time between two drawings, so that a flood of changes or output does not become a flood of drawings. */
+/** The minimum time between redraws, which limits the cost of a burst of changes or output. */
 const drawMs = 50;
 
 /** Durations count up this often while nothing else happens. */
@@ -73,7 +73,7 @@ export class LiveDisplay implements Display {
     this.#screen.draw([], this.#above);
   }
 
-  /** Draws in `ms`, though not too soon after the last time; an earlier date wins. */
+  /** Schedules a redraw in `ms`, subject to the rate limit. Keeps an existing schedule if it is earlier. */
   #schedule(ms: number): void {
     if (this.#ended || this.#held) return;
     const now = this.#clock.monotonic();

@@ -21,8 +21,8 @@ export function recordText(record: LogRecord): string {
 const colors = /\u001b\[[\d;:]*m/;
 
 /**
- * Output as it may go to a terminal: colors stay where they are wanted; everything else that steers a terminal would tear up the
- * lines around it, and goes. Of a line that was written over (progress bars) the last text stays.
+ * Sanitizes output for a terminal. Keeps colors if they are enabled, and removes other control sequences, which would corrupt the
+ * display. For an overwritten line, such as a progress bar, keeps only the final text.
  */
 export function terminalText(text: string, color: boolean): string {
   const shown = text.trimEnd().split("\r").at(-1) ?? "";
@@ -38,5 +38,5 @@ function plain(text: string): string {
     .join("\t");
 }
 
-/** What stands between the label and the text; words of the platform are told from output. */
+/** The separator between the label and the text. It distinguishes system messages from program output. */
 export const separator = (stream: LogRecord["stream"]) => (stream === "system" ? " * " : " | ");

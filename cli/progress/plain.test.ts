@@ -14,7 +14,7 @@ function setup(color = false) {
   return { out, clock, display: new PlainDisplay(out, clock) };
 }
 
-test("output that was on its way stands before the end that overtook it", () => {
+test("output that arrives just after a phase change is printed before it", () => {
   const { out, clock, display } = setup();
   display.update(running);
   clock.advance(100);
@@ -24,7 +24,7 @@ test("output that was on its way stands before the end that overtook it", () => 
   expect(out.take()).toEqual(["hello Running", "hello | last words", "hello Succeeded"]);
 });
 
-test("a word of ours comes after what happened before it", () => {
+test("a note is printed after the changes that preceded it", () => {
   const { out, display } = setup();
   display.update(running);
   display.note("Interrupted");
@@ -39,14 +39,14 @@ test("nothing is held back at the end, and no timer is left", () => {
   expect(clock.pending).toBe(0);
 });
 
-test("output is passed on as it is; words of the platform are marked", () => {
+test("output is written unchanged, and system messages are marked", () => {
   const { out, display } = setup();
   display.log({ label: "a/b", stream: "stderr", text: "\u001b[31mred" });
   display.log({ label: "a/b", stream: "system", text: "records were lost" });
   expect(out.take()).toEqual(["a/b | \u001b[31mred", "a/b * records were lost"]);
 });
 
-test("labels step back where there are colors", () => {
+test("labels are dimmed when colors are enabled", () => {
   const { out, display } = setup(true);
   display.log({ label: "a/b", stream: "stdout", text: "x" });
   expect(out.take()).toEqual(["\u001b[2ma/b | \u001b[0mx"]);

@@ -7,8 +7,8 @@ import { type LogLine, separator } from "./log-line.ts";
 import type { View } from "./view.ts";
 
 /**
- * A phase and the last output of a program take two ways to us, and the phase may be first by a moment. It is held back for this
- * long, so that it stands behind the output.
+ * A phase change and a program's last output arrive separately, and the phase can arrive first. The phase is delayed by this long, so
+ * that it appears after the output.
  */
 const holdMs = 20;
 
@@ -42,7 +42,7 @@ export class PlainDisplay implements Display {
     this.#out.write(`${text}\n`);
   }
 
-  /** Its lines are for no terminal, where nobody is asked. */
+  /** Does nothing, because there are no prompts without a terminal. */
   hold(): void {}
 
   end(): void {

@@ -3,12 +3,12 @@ import { printableLines } from "#sdk/text.ts";
 import type { Output } from "../environment.ts";
 
 /**
- * The lines at the bottom of a terminal that are drawn over and over; what is printed above them stays. The cursor always
- * stands on the line below, so that a process that is killed leaves a terminal that can be used.
+ * The redrawn area at the bottom of a terminal. Text printed above it stays. The cursor is always left on the line below, so that the
+ * terminal remains usable if the process is killed.
  */
 export class Screen {
   readonly #out: Output;
-  /** Visible lengths of the lines that stand there. */
+  /** The visible lengths of the lines that are currently drawn. */
   #drawn: number[] = [];
 
   constructor(out: Output) {
@@ -16,9 +16,9 @@ export class Screen {
   }
 
   /**
-   * Draws the lines in place of those that stand there.
+   * Replaces the lines that are currently drawn.
    *
-   * @param above what is printed before them and stays: whole lines, as they are
+   * @param above complete lines to print unchanged above the redrawn area
    */
   draw(lines: readonly string[], above = ""): void {
     const below = printableLines(lines.map((line) => `${line}\n`).join(""), this.#out.color);

@@ -20,7 +20,7 @@ test("the last ten lines of output are kept", () => {
   expect(tails.of("nobody")).toEqual([]);
 });
 
-test("a new attempt begins anew, and late words of the old one do not mix in", () => {
+test("a new attempt clears the tail, and late output from the old attempt is ignored", () => {
   const tails = new Tails();
   tails.take(say("old"));
   tails.take(say("new", 2));

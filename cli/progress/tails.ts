@@ -25,7 +25,7 @@ export class Tails {
   }
 }
 
-/** The last lines of a Run that failed, but for those that its message has already. */
+/** Returns the last lines of a failed Run, except for lines that its message already contains. */
 export function unquoted(tail: readonly string[], message: string): string[] {
   const quoted = message.split("\n").map((line) => line.trim());
   const isNew = (line: string) =>

@@ -1,15 +1,15 @@
 import type { Executions } from "#sdk/cluster/executions.ts";
 import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
 
-/** What is awaited, as it is now. */
+/** The current state of the executions that the command is waiting for. */
 export interface View extends Executions {
-  /** The WorkflowRuns that their jobs, and the jobs of these, are; by name. */
+  /** The WorkflowRuns that their jobs call, directly or indirectly, by name. */
   readonly used?: UsedRuns;
-  /** What has been waiting for longer than people expect. */
+  /** The Runs that have been waiting for longer than expected. */
   readonly waits: readonly Wait[];
 }
 
-/** A Run that cannot be placed, and why. */
+/** A Run that cannot be scheduled, and the reason. */
 export interface Wait {
   /** Label of the Run: see `labelOf`. */
   readonly label: string;
@@ -18,7 +18,7 @@ export interface Wait {
   readonly text: string;
 }
 
-/** Whether all of it ended well. */
+/** Whether all executions succeeded. */
 export function isSuccess({ workflowRuns, runs }: Executions): boolean {
   return [...workflowRuns, ...runs].every(({ status }) => status?.phase === "Succeeded");
 }

@@ -22,7 +22,7 @@ const runtime = (trouble?: string): Runtime => ({
 
 const pending = aRun("a", { phase: "Pending", reason: "NoReadyPods", message: "Runtime bash has no ready Pod" });
 
-test("a Run that waits is told with its message and what to do", () => {
+test("a waiting Run is reported with its message and advice", () => {
   expect(waitsOf([pending], [runtime()], false)).toEqual([
     {
       label: "a",
@@ -32,17 +32,17 @@ test("a Run that waits is told with its message and what to do", () => {
   ]);
 });
 
-test("when the Runtime knows what is wrong with its Pods, that is told instead", () => {
+test("the Runtime's explanation for failing Pods replaces the advice", () => {
   const [wait] = waitsOf([pending], [runtime('Pod p, container runtime: ClaimNotFound: no claim "x"')], false);
   expect(wait?.text).toBe('Runtime bash has no ready Pod. Pod p, container runtime: ClaimNotFound: no claim "x"');
 });
 
-test("the Runtime of another namespace says nothing", () => {
+test("a Runtime in another namespace is ignored", () => {
   const other = { ...runtime("broken"), metadata: { uid: "uid", name: "bash", namespace: "other" } };
   expect(waitsOf([pending], [other], false)[0]?.text).not.toContain("broken");
 });
 
-test("what runs, ended, or has no reason does not wait", () => {
+test("a Run that is running, finished or without a reason is not reported", () => {
   const runs = [
     aRun("a", { phase: "Running", reason: "NoReadyPods" }),
     aRun("b", { phase: "Failed", reason: "ExitNonZero" }),
@@ -53,27 +53,27 @@ test("what runs, ended, or has no reason does not wait", () => {
 });
 
 const waits = (name: string, reason?: string) => aRun(name, { phase: "Pending", ...(reason && { reason }) });
-const names = ({ long, nextMs }: ReturnType<WaitTracker["judge"]>) => [
+const names = ({ long, nextMs }: ReturnType<WaitTracker["update"]>) => [
   long.map(({ metadata }) => metadata.name),
   nextMs,
 ];
 
-test("a wait is long after five seconds, and patience says when that is", () => {
-  const patience = new WaitTracker();
-  expect(names(patience.judge([waits("a")], 1000))).toEqual([[], 5000]);
-  expect(names(patience.judge([waits("a", "NoReadyPods"), aRun("b", undefined)], 3000))).toEqual([[], 3000]);
-  expect(names(patience.judge([waits("a", "BackingOff"), waits("b")], 6000))).toEqual([["a"], 2000]);
-  expect(names(patience.judge([waits("a"), waits("b")], 8000))).toEqual([["a", "b"], undefined]);
+test("a wait becomes long after five seconds, and the tracker reports when", () => {
+  const tracker = new WaitTracker();
+  expect(names(tracker.update([waits("a")], 1000))).toEqual([[], 5000]);
+  expect(names(tracker.update([waits("a", "NoReadyPods"), aRun("b", undefined)], 3000))).toEqual([[], 3000]);
+  expect(names(tracker.update([waits("a", "BackingOff"), waits("b")], 6000))).toEqual([["a"], 2000]);
+  expect(names(tracker.update([waits("a"), waits("b")], 8000))).toEqual([["a", "b"], undefined]);
 });
 
-test("a Run that was placed meanwhile begins to wait anew", () => {
-  const patience = new WaitTracker();
-  patience.judge([waits("a")], 0);
-  expect(names(patience.judge([aRun("a", { phase: "Running" })], 4000))).toEqual([[], undefined]);
-  expect(names(patience.judge([waits("a")], 5000))).toEqual([[], 5000]);
+test("the wait starts again for a Run that was scheduled in between", () => {
+  const tracker = new WaitTracker();
+  tracker.update([waits("a")], 0);
+  expect(names(tracker.update([aRun("a", { phase: "Running" })], 4000))).toEqual([[], undefined]);
+  expect(names(tracker.update([waits("a")], 5000))).toEqual([[], 5000]);
 });
 
-test("a WorkflowRun that goes on tells what its jobs lack, and one that has ended does not", () => {
+test("only an unfinished WorkflowRun reports what is blocking its jobs", () => {
   const lacking = (phase: "Running" | "Failed", status: "True" | "False"): WorkflowRun => {
     const reason = "WorkspaceCapacity";
     const condition = { type: "WorkspaceReady", status, reason, message: "no Runtime", lastTransitionTime: at(0) };

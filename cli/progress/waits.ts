@@ -9,12 +9,12 @@ import { labelOf } from "./label.ts";
 import type { Wait } from "./view.ts";
 
 /** A wait is shown after this long: a second or two is what Pods need to start. */
-export const patienceMs = 5000;
+export const longWaitMs = 5000;
 
-/** Whether a Run waits to be placed, whether or not the scheduler has said why. */
+/** Whether a Run is waiting to be scheduled, even if the scheduler has not reported a reason. */
 export const isWaiting = ({ status }: Run): boolean => (status?.phase ?? "Pending") === "Pending";
 
-/** The Runs that wait now, with the reason that the scheduler gives. It gives some only after a while. */
+/** Returns the waiting Runs that have a reason. The scheduler reports some reasons only after a delay. */
 export function waitsOf(runs: Iterable<Run>, runtimes: Iterable<Runtime>, many: boolean, used?: UsedRuns): Wait[] {
   const byName = new Map([...runtimes].map((runtime) => [keyOf(runtime, runtime.metadata.name), runtime]));
   const waits: Wait[] = [];
@@ -30,7 +30,7 @@ export function waitsOf(runs: Iterable<Run>, runtimes: Iterable<Runtime>, many: 
 
 const keyOf = ({ metadata }: Run | Runtime, name: string) => `${metadata.namespace}/${name}`;
 
-/** Why the Pods of a Runtime do not get ready, where the Runtime knows. */
+/** Returns the Runtime's explanation for Pods that are not becoming ready, if it has one. */
 function troubleOf(runtime: Runtime | undefined): string | undefined {
   const degraded = conditionOf(runtime?.status?.conditions, "Degraded");
   return degraded?.status === "True" ? degraded.message : undefined;
@@ -40,16 +40,16 @@ function adviceFor(reason: string): string | undefined {
   return Object.hasOwn(reasons, reason) ? reasons[reason as Reason].advice : undefined;
 }
 
-/** Remembers since when each Run waits, so that only the long waits are shown. */
+/** Tracks how long each Run has been waiting, so that only long waits are shown. */
 export class WaitTracker {
   readonly #since = new Map<string, number>();
 
   /**
    * @param runs all Runs there are
    * @param now milliseconds of a clock that never goes back
-   * @returns the Runs that have waited for long, and in how many milliseconds the next one will have
+   * @returns the Runs that have waited long enough to be shown, and the milliseconds until the next one has
    */
-  judge(runs: Iterable<Run>, now: number): { readonly long: Run[]; readonly nextMs: number | undefined } {
+  update(runs: Iterable<Run>, now: number): { readonly long: Run[]; readonly nextMs: number | undefined } {
     const waiting = new Map([...runs].filter(isWaiting).map((run) => [run.metadata.uid, run]));
     for (const uid of this.#since.keys()) if (!waiting.has(uid)) this.#since.delete(uid);
     const long: Run[] = [];
@@ -57,7 +57,7 @@ export class WaitTracker {
     for (const [uid, run] of waiting) {
       const since = this.#since.get(uid) ?? now;
       this.#since.set(uid, since);
-      const left = since + patienceMs - now;
+      const left = since + longWaitMs - now;
       if (left <= 0) long.push(run);
       else nextMs = Math.min(nextMs ?? left, left);
     }
@@ -65,7 +65,7 @@ export class WaitTracker {
   }
 }
 
-/** What a WorkflowRun lacks to go on, in the words of its condition. */
+/** Returns what is blocking a WorkflowRun, according to its condition. */
 export function lacksOf(run: WorkflowRun): Wait[] {
   const lack = lackOf(run);
   return lack === undefined ? [] : [{ label: run.metadata.name, reason: lack.reason, text: lack.message }];

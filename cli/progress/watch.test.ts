@@ -83,7 +83,7 @@ test("it is over when everything that is awaited has ended, and not before", asy
   await watched.stop();
 });
 
-test("what is deleted is not waited for, and keeps its last state", async () => {
+test("a deleted execution is not waited for, and keeps its last state", async () => {
   const { watched, finish, isOver, client, clock } = await setup(["a", "b"]);
   await finish("a");
   for (const name of ["a", "b"]) await client.of(runs).delete({ name, namespace: "default" });
@@ -113,7 +113,7 @@ test("a reason that comes late is shown at once", async () => {
   await watched.stop();
 });
 
-test("trouble of the Runtime is told when it becomes known", async () => {
+test("a problem with the Runtime is reported when it becomes known", async () => {
   const { watched, move, display, clock, client } = await setup(["a"]);
   await move("a", { reason: "NoReadyPods", message: "no ready Pod" });
   await clock.elapse(6000);

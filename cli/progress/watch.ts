@@ -20,7 +20,7 @@ export interface WatchDeps {
   readonly display: Display;
 }
 
-/** What a watched execution came to, or had come to when it was left. */
+/** A watch on executions, with their latest known state. */
 export interface Watched {
   view(): View;
   /** Every Run that was seen, children of WorkflowRuns too. */
@@ -28,35 +28,35 @@ export interface Watched {
   readonly tails: Tails;
   /** Resolves when everything that is awaited has ended, or was deleted. */
   readonly over: Promise<void>;
-  /** Takes a record of output; shows it if `follow` says so. */
+  /** Records a line of output, and shows it if `follow` is set. */
   take(record: LogRecord): void;
-  /** What has not ended, with why, for messages: `build/test (Running)`, `hello (NoReadyPods: ...)`. */
+  /** Describes the unfinished runs for a message: `build/test (Running)`, `hello (NoReadyPods: ...)`. */
   unfinished(): string[];
   /** Nothing is watched any more; `take` still works. */
   stop(): Promise<void>;
 }
 
-/** Follows what was created, by watches, and shows each change. Resolves when everything there is has been seen. */
+/** Watches the created executions and shows each change. Resolves after the initial sync. */
 export async function watchExecutions(created: Executions, follow: boolean, deps: WatchDeps): Promise<Watched> {
   const { clock, display } = deps;
   const many = isMany(created);
   const watch = new ExecutionsWatch(created, deps);
   const over = Promise.withResolvers<void>();
-  const patience = new WaitTracker();
+  const waitTracker = new WaitTracker();
   const tails = new Tails();
-  let cancelLook: Cancel | undefined;
+  let cancelRefresh: Cancel | undefined;
 
   const view = (waits: View["waits"] = []): View => ({ ...watch.awaited(), used: watch.used(), waits });
 
-  function look(): void {
-    cancelLook?.();
-    const { long, nextMs } = patience.judge(watch.runs(), clock.monotonic());
+  function refresh(): void {
+    cancelRefresh?.();
+    const { long, nextMs } = waitTracker.update(watch.runs(), clock.monotonic());
     display.update(view(waitsOf(long, watch.runtimes(), many, watch.used())));
     if (watch.isOver) over.resolve();
-    else if (nextMs !== undefined) cancelLook = clock.after(nextMs, look);
+    else if (nextMs !== undefined) cancelRefresh = clock.after(nextMs, refresh);
   }
 
-  await watch.start(look);
+  await watch.start(refresh);
 
   return {
     view: () => view(),
@@ -83,7 +83,7 @@ export async function watchExecutions(created: Executions, follow: boolean, deps
       return steps.length > 0 ? steps : idle.map(({ metadata, status }) => `${metadata.name} (${status?.phase})`);
     },
     stop() {
-      cancelLook?.();
+      cancelRefresh?.();
       return watch.stop();
     },
   };

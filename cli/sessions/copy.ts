@@ -13,7 +13,7 @@ export interface CopyEnd {
   readonly path: string;
 }
 
-/** Reads `NAME:PATH`, or a path here. One that has a colon itself is written with `./` before it. */
+/** Parses `NAME:PATH` or a local path. A local path that contains a colon needs a `./` prefix. */
 export function parseEnd(text: string): CopyEnd {
   const [, session, path] = /^([a-z0-9][a-z0-9.-]*):(.*)$/s.exec(text) ?? [];
   const isDrive = process.platform === "win32" && /^[a-z]:\\/.test(text);

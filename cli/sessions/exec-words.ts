@@ -2,10 +2,10 @@ import type { Command } from "commander";
 import { CliError } from "../errors.ts";
 
 /**
- * The command among the words behind the name of a session. Flags up to `--` are ours, as for `kubectl exec`, and are added to the options
- * of `exec`; from the first word of the command on, everything is the command's.
+ * Extracts the command from the words after the session name. As in `kubectl exec`, flags before `--` belong to krt, and are added to
+ * the options of `exec`. Everything from the command's first word onward belongs to the command.
  *
- * @returns a text for the shell where it is a single word
+ * @returns a string for the shell if the command is a single word
  * @throws CliError for a flag that is not known, or without a command
  */
 export function commandIn(given: readonly string[], exec: Command): string | readonly string[] {

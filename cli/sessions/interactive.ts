@@ -4,7 +4,7 @@ import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 
-/** Size of the terminal in front of the person. */
+/** Returns the size of the user's terminal. */
 export const terminalSize = ({ out }: Pick<Environment, "out">) => ({ columns: out.columns(), rows: out.rows() });
 
 /** @throws CliError where there is no terminal to type on */
@@ -22,8 +22,8 @@ function whenInterrupted({ interrupted }: Environment, listener: () => void): ()
   return () => interrupted.removeEventListener("abort", listener);
 }
 
-/** Puts the person's terminal through to that of a command, until it ends: every key goes there, Ctrl-C too. */
-export async function putThrough(command: SessionCommand, env: Environment): Promise<ExitCode> {
+/** Connects the user's terminal to the command's terminal until the command exits. Forwards every key, including Ctrl-C. */
+export async function attachTerminal(command: SessionCommand, env: Environment): Promise<ExitCode> {
   const keyboard = env.input.open(true);
   const forget = env.out.onResize(() => command.resize(terminalSize(env)));
   const typing = async () => {

@@ -5,8 +5,7 @@ import { labelOf } from "../progress/label.ts";
 import { type Tails, unquoted } from "../progress/tails.ts";
 
 /**
- * What people need beyond the tree to understand the Runs that failed: what to do about the reason, and the last lines of output
- * where the message does not quote them.
+ * Explains each failed Run with the advice for its reason, and with any last lines of output that its message does not quote.
  */
 export function failureLines(runs: readonly Run[], tails: Pick<Tails, "of">, many: boolean, used?: UsedRuns): string[] {
   return runs.flatMap((run) => {

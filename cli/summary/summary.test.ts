@@ -6,7 +6,7 @@ import { summaryLines } from "./summary.ts";
 const options = { now: start, color: false, orderOf: () => undefined };
 const tails = (byUid: Record<string, string[]>) => ({ of: (uid: string) => byUid[uid] ?? [] });
 
-test("what went well is a tree, and nothing else", () => {
+test("a successful run is summarized as only a tree", () => {
   const view = {
     workflowRuns: [aWorkflowRun("ci-1", {}, "Succeeded")],
     runs: [aRun("a", { phase: "Succeeded" })],
@@ -60,7 +60,7 @@ test("failures are red where there are colors", () => {
   expect(lines.at(-1)).toBe("\u001b[31ma failed: x\u001b[0m");
 });
 
-test("on a terminal 200 jobs that went well are a count", () => {
+test("on a terminal, 200 successful jobs are collapsed into a count", () => {
   const jobs = Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`j${n}`, { phase: "Succeeded" as const }]));
   const view = { workflowRuns: [aWorkflowRun("ci-1", jobs, "Succeeded")], runs: [], waits: [] };
   expect(summaryLines(view, [], tails({}), options)).toHaveLength(201);

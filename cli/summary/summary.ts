@@ -11,11 +11,11 @@ export interface SummaryOptions {
   readonly now: number;
   readonly color: boolean;
   readonly orderOf: OrderOf;
-  /** Lines of a terminal: a tree with more has counts for what went well. */
+  /** The terminal's height. A taller tree collapses its successful parts into counts. */
   readonly height?: number;
 }
 
-/** How everything ended: trees of jobs and steps with outputs and artifacts, then what failed. No line is cut. */
+/** Formats the final summary: trees of jobs and steps with their outputs and artifacts, and then the failures. Lines are not truncated. */
 export function summaryLines(
   view: View,
   runs: readonly Run[],

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 
-/** Shows an address in the browser of this desktop; without one nothing happens, and the address can be read on the terminal. */
+/** Opens a URL in the desktop's browser. Does nothing without a desktop, because the caller also prints the URL. */
 export function openInBrowser(url: string): void {
   const { DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION } = process.env;
   const isMac = process.platform === "darwin";

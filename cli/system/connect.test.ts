@@ -15,14 +15,14 @@ let directory: string;
 let server: Server;
 /** The one token that is right. */
 let token: string;
-let around: Pick<ClusterSearchContext, "env" | "home" | "tokenDirectory">;
+let searchContext: Pick<ClusterSearchContext, "env" | "home" | "tokenDirectory">;
 
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "pod-"));
   token = "first";
   server = serve(makeCertificate("kubernetes", authority));
   await once(server.listen(0, "127.0.0.1"), "listening");
-  around = {
+  searchContext = {
     env: {
       KUBERNETES_SERVICE_HOST: "127.0.0.1",
       KUBERNETES_SERVICE_PORT: String((server.address() as AddressInfo).port),
@@ -52,16 +52,16 @@ function serve({ cert, key }: Certificate): Server {
   });
 }
 
-test("a kubeconfig that is no YAML is named, with the place", async () => {
+test("a kubeconfig with invalid YAML is reported with the position of the error", async () => {
   const file = join(directory, "broken");
   await writeFile(file, "a: [\n");
-  await expect(systemConnect({ file }, around)).rejects.toThrow(
+  await expect(systemConnect({ file }, searchContext)).rejects.toThrow(
     `the kubeconfig ${file} is no YAML: Flow sequence in block collection must be sufficiently indented and end with a ] at line 2, column 1`,
   );
 });
 
 test("in a Pod: its service account over TLS, in its namespace, with the token as it is now", async () => {
-  const { client, namespace, close } = await systemConnect({}, around);
+  const { client, namespace, close } = await systemConnect({}, searchContext);
   expect(namespace).toBe("team-a");
   expect((await client.of(runs).list({ namespace })).items).toEqual([]);
   token = "second";
@@ -70,21 +70,21 @@ test("in a Pod: its service account over TLS, in its namespace, with the token a
   await close();
 });
 
-test("in a Pod whose authority did not sign the server's certificate nothing is sent", async () => {
+test("in a Pod, nothing is sent if the CA did not sign the server's certificate", async () => {
   await writeFile(join(directory, "ca.crt"), makeCertificate("another").cert);
   let asked = 0;
   server.on("request", () => asked++);
-  const { client, close } = await systemConnect({}, around);
+  const { client, close } = await systemConnect({}, searchContext);
   await expect(client.of(runs).list()).rejects.toThrow(/certificate/);
   expect(asked).toBe(0);
   await close();
 });
 
 test("in a Pod there is no context to choose", async () => {
-  await expect(systemConnect({ context: "prod" }, around)).rejects.toThrow(/no context prod: in a Pod/);
+  await expect(systemConnect({ context: "prod" }, searchContext)).rejects.toThrow(/no context prod: in a Pod/);
 });
 
-test("a kubeconfig in the home directory goes before the service account", async () => {
+test("a kubeconfig in the home directory takes precedence over the service account", async () => {
   await mkdir(join(directory, ".kube"));
   const config = {
     "current-context": "c",
@@ -93,11 +93,11 @@ test("a kubeconfig in the home directory goes before the service account", async
     users: [{ name: "u", user: { token: "t" } }],
   };
   await writeFile(join(directory, ".kube/config"), JSON.stringify(config));
-  const { server: url, namespace, close } = await systemConnect({}, around);
+  const { server: url, namespace, close } = await systemConnect({}, searchContext);
   expect({ url, namespace }).toEqual({ url: "http://127.0.0.1:1", namespace: "mine" });
   await close();
 });
 
 test("without any of them the error says how to name a cluster", async () => {
-  await expect(systemConnect({}, { ...around, env: {} })).rejects.toThrow("no cluster is configured");
+  await expect(systemConnect({}, { ...searchContext, env: {} })).rejects.toThrow("no cluster is configured");
 });

@@ -12,7 +12,7 @@ import {
 import type { ConnectChoice } from "../environment.ts";
 import { CliError } from "../errors.ts";
 
-/** This process, which people steer by flags. */
+/** The search context of this process. Errors refer to options by their flag names. */
 const here = () => ({ ...surroundings(), option: (name: string) => `--${name}`, userAgent: "krt" });
 
 /** A kubeconfig can be a pipe, as in `--kubeconfig <(vault read ...)`, and a synchronous read of it would block signal handlers. */
@@ -34,10 +34,10 @@ export async function systemContexts(file: string | undefined): Promise<readonly
 /** Connects as kubectl would: `--kubeconfig`, `$KUBECONFIG`, `~/.kube/config`, or the service account of a Pod. */
 export async function systemConnect(
   { file, context, onWarning }: ConnectChoice,
-  around: Partial<ClusterSearchContext> = {},
+  overrides: Partial<ClusterSearchContext> = {},
 ): Promise<Connection> {
   try {
-    const setting = { ...here(), onWarning, ...around };
+    const setting = { ...here(), onWarning, ...overrides };
     const kubeconfigContents = await readKubeconfigFiles(kubeconfigFiles(file, setting));
     return openConnection({ kubeconfig: file, context }, { ...setting, kubeconfigContents });
   } catch (error) {

@@ -18,7 +18,7 @@ import { systemStateDirectories } from "./state-directories.ts";
 /** Directory of this installation. */
 const root = new URL("../../", import.meta.url);
 
-/** The world as it is. */
+/** Creates the real environment of this process. */
 export function systemEnvironment(interrupts: Interrupts): Environment {
   // Standard input, a FIFO or a Git server can keep a command waiting forever.
   const { whileReading } = interrupts;
@@ -43,7 +43,7 @@ export function systemEnvironment(interrupts: Interrupts): Environment {
     ask,
     variables: process.env,
     invokedAs: basename(process.argv[1] ?? "").startsWith("kubectl-") ? "kubectl krt" : "krt",
-    // Loaded only by those who need a cluster: reading kubeconfigs takes a large library.
+    // Loaded lazily, because parsing kubeconfigs needs a large library.
     connect: (choice) => whileReading(import("./connect.ts").then(({ systemConnect }) => systemConnect(choice))),
     contexts: async (file) => (await import("./connect.ts")).systemContexts(file),
     downloads: systemDownloadFiles,

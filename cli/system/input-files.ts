@@ -24,7 +24,7 @@ export const systemFiles: InputFiles = {
       const input = fstatSync(0);
       return input.isFIFO() || (input.isFile() && input.size > 0);
     } catch {
-      // Closed by who started us.
+      // The parent process closed standard input.
       return false;
     }
   },

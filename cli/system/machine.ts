@@ -29,7 +29,7 @@ export function systemMachine(program: string): Machine {
   };
 }
 
-/** A process that has ended and that nobody has asked about yet is there no more. */
+/** A zombie process counts as exited. */
 function isAlive(pid: number): boolean {
   try {
     return !/\) [ZX]/.test(readFileSync(`/proc/${pid}/stat`, "utf8"));
@@ -48,7 +48,7 @@ function signal(pid: number, name: "SIGTERM" | "SIGKILL"): boolean {
   }
 }
 
-/** Processes of a Pod that are a component of ours, and not what a Run has started. */
+/** Finds a Pod's processes for a kruntimes component, excluding processes that Runs have started. */
 async function processesOf(podUid: string, component: string): Promise<number[]> {
   const names = (await readdir("/proc")).filter((name) => /^\d+$/.test(name));
   const found = await Promise.all(

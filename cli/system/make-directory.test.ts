@@ -9,7 +9,7 @@ import { makeDirectory } from "./make-directory.ts";
 const home = mkdtempSync(join(tmpdir(), "krt-make-"));
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
-test("what is missing of a path is made, for its owner only, and what is there stays", async () => {
+test("missing directories are created for their owner only, and existing ones are unchanged", async () => {
   const path = join(home, "a/b");
   expect(await makeDirectory(path)).toBe(path);
   expect(statSync(join(home, "a")).mode & 0o777).toBe(0o700);
@@ -17,7 +17,7 @@ test("what is missing of a path is made, for its owner only, and what is there s
   expect(clusterOn(path)).toBeUndefined();
 });
 
-test("a place where no directory can be is named with what to do", async () => {
+test("a path that cannot be a directory is reported with advice", async () => {
   const file = join(home, "file");
   writeFileSync(file, "");
   const cannot = expect.stringMatching(/^cannot use \S+ as the state directory of a local cluster: ./);
@@ -32,7 +32,7 @@ test("a place where no directory can be is named with what to do", async () => {
 });
 
 // A thread, in which Stryker runs tests, cannot become another user.
-test.skipIf(process.getuid?.() !== 0 || !isMainThread)("the cluster of another user is not told to be absent", () => {
+test.skipIf(process.getuid?.() !== 0 || !isMainThread)("another user's cluster is not reported as absent", () => {
   const path = mkdtempSync(join(home, "theirs-"));
   process.seteuid?.(65_534);
   try {

@@ -4,14 +4,14 @@ import { dirname } from "node:path";
 import { directoryError } from "../local/directory-error.ts";
 
 /**
- * Makes a directory and what is missing above it, readable by its owner only.
+ * Creates a directory and any missing parents, readable only by their owner.
  *
  * @returns its real path
  * @throws CliError when it cannot be made, or cannot be used
  */
 export async function makeDirectory(path: string): Promise<string> {
   try {
-    // Not with `recursive`: below /proc, where mkdir says ENOENT although the parent exists, Node.js would try for ever.
+    // Avoids `recursive`: under /proc, mkdir returns ENOENT although the parent exists, and Node.js would retry forever.
     for (const missing of await missingOf(path)) await mkdir(missing, { mode: 0o700 }).catch(unlessThere);
     await access(`${path}/.`, constants.R_OK | constants.W_OK | constants.X_OK);
     return await realpath(path);
@@ -37,7 +37,7 @@ async function exists(path: string): Promise<boolean> {
   }
 }
 
-/** Somebody else may make the same directory in the same moment. */
+/** Another process may create the same directory concurrently. */
 function unlessThere(error: NodeJS.ErrnoException): void {
   if (error.code !== "EEXIST") throw error;
 }

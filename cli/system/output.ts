@@ -1,7 +1,7 @@
 import type { WriteStream } from "node:tty";
 import type { Output } from "../environment.ts";
 
-/** What a terminal has that does not tell its size. */
+/** The fallback size for a terminal that does not report its size. */
 const commonColumns = 80;
 const commonRows = 24;
 
@@ -25,7 +25,7 @@ export function systemOutput(stream: WriteStream, env: Readonly<Record<string, s
   };
 }
 
-/** A variable that is set to nothing is not set. */
+/** An empty variable counts as unset. */
 export function wantsColor(isTerminal: boolean, env: Readonly<Record<string, string | undefined>>): boolean {
   if (env.NO_COLOR) return false;
   return env.FORCE_COLOR ? env.FORCE_COLOR !== "0" : isTerminal;

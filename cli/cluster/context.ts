@@ -6,25 +6,25 @@ import { CliError } from "../errors.ts";
 import { clusterError } from "./errors.ts";
 import type { ClusterFlags } from "./options.ts";
 
-/** One command's talk with a cluster. */
-export interface Session extends ClientContext, Pick<Connection, "gateway"> {
+/** A command's connection to a cluster. */
+export interface ClusterContext extends ClientContext, Pick<Connection, "gateway"> {
   readonly server: string;
   readonly env: Environment;
 }
 
 /**
- * Does some work in the cluster that the flags choose.
+ * Connects to the cluster that the flags select, runs `work`, and closes the connection.
  *
- * @throws CliError, into which the refusals of the cluster are turned
+ * @throws CliError, also for errors that the cluster returns
  */
 export async function inCluster<T>(
   flags: ClusterFlags,
   env: Environment,
-  work: (session: Session) => Promise<T>,
+  work: (cluster: ClusterContext) => Promise<T>,
 ): Promise<T> {
   const onWarning = warner(env);
   const connection = await env.connect({ file: flags.kubeconfig, context: flags.context, onWarning });
-  const session = {
+  const cluster = {
     client: connection.client,
     server: connection.server,
     gateway: () => connection.gateway(),
@@ -35,9 +35,9 @@ export async function inCluster<T>(
   };
   try {
     env.interrupted.throwIfAborted();
-    return await work(session);
+    return await work(cluster);
   } catch (error) {
-    throw error instanceof CliError ? error : await clusterError(error, session);
+    throw error instanceof CliError ? error : await clusterError(error, cluster);
   } finally {
     await connection.close();
   }
@@ -45,10 +45,10 @@ export async function inCluster<T>(
 
 /** Writes each warning once, as kubectl does. */
 function warner({ err }: Environment): (text: string) => void {
-  const told = new Set<string>();
+  const seen = new Set<string>();
   return (text) => {
-    if (told.has(text)) return;
-    told.add(text);
+    if (seen.has(text)) return;
+    seen.add(text);
     err.write(`Warning: ${printable(text)}\n`);
   };
 }

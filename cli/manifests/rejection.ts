@@ -7,19 +7,19 @@ import { type Manifest, nameOf } from "./manifest.ts";
 import { inWords } from "./pattern-words.ts";
 import type { Problem } from "./problem.ts";
 
-/** How the API server spells a field that a kind does not have, under `fieldValidation=Strict`; it gives no causes then. */
+/** Matches the API server's message for an unknown field under `fieldValidation=Strict`. That error has no causes. */
 const unknownField = /unknown field "((?:[^"\\]|\\.)*)"/g;
 
-/** Words of field.Error that say nothing beyond what follows them. */
+/** Prefixes from field.Error that add no information. */
 const emptyWords = /^(Forbidden|Invalid value: "(object|string)"): (?!\S+ in body )/;
 
-/** What the API server adds when it leaves rules out because of the other problems; it goes without saying. */
+/** The API server adds this note when other problems made it skip validation rules. It is not useful to show. */
 const unchecked = "some validation rules were not checked";
 
-/** A place in the text of the field before the message, and below it the line with a caret: see `located` of the compiler. */
+/** Matches a message with a position inside the field, and a source line with a caret. See `located` in the compiler. */
 const inText = /^(\d+):(\d+): ([\s\S]*?)(?:\. Correct the text here:)?(?:\n {4}[\s\S]*\n {4} *\^)?$/;
 
-/** What is wrong with a field, as a problem of the file; a place in the text of the field becomes its place in the file. */
+/** Converts a field error into a problem in the file. Maps a position inside the field to a position in the file. */
 export function fieldProblem(manifest: Manifest, error: Pick<FieldError, "path" | "message" | "advice">): Problem {
   const { file, at } = manifest;
   const [, line, column, text] =
@@ -30,8 +30,8 @@ export function fieldProblem(manifest: Manifest, error: Pick<FieldError, "path" 
   return { file, ...at(error.path, { line: Number(line), column: Number(column) }), message: `${name}: ${text}` };
 }
 
-/** The answer of the API server to an object that it will not have, as problems of the file that the object comes from. */
-export function refusalProblems(manifest: Manifest, error: unknown): Problem[] {
+/** Converts the API server's rejection of an object into problems in the object's file. */
+export function rejectionProblems(manifest: Manifest, error: unknown): Problem[] {
   const { file, at } = manifest;
   const problem = (path: string, message: string, advice?: string): Problem => ({
     file,
@@ -62,7 +62,7 @@ export function refusalProblems(manifest: Manifest, error: unknown): Problem[] {
   });
 }
 
-/** The field that was probably meant, or those that there are. */
+/** Suggests a similar field, or lists the valid fields. */
 function fieldAdvice({ resource, object }: Manifest, path: string): string | undefined {
   if (!isKind(resource.kind)) return undefined;
   const { spec, status } = kinds[resource.kind];
