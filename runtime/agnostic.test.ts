@@ -3,7 +3,7 @@ import { sourcesOf } from "#test/support/sources.ts";
 
 /** The store is cleared and read back for whoever refers to an artifact: these look through the references that WorkflowRuns have. */
 const referenceReaders = ["artifact-request", "artifact-server", "artifact-sweep"].map(
-  (name) => `runtime/agent/${name}.ts`,
+  (name) => `runtime/agent/artifacts/${name}.ts`,
 );
 
 test("an agent knows of no workflow, job or step; only what keeps the store reads who refers to an artifact", async () => {
