@@ -11,7 +11,7 @@ PATH=$PATH:/usr/sbin
 command -v nginx >/dev/null || { echo "this test needs nginx: apt-get install nginx" >&2; exit 1; }
 
 work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+trap "rm -rf -- ${work@Q}" EXIT
 chmod 755 "$work" # started by root, the workers run as www-data
 
 sed -e '/modules-enabled\|conf\.d/d' \
