@@ -197,7 +197,7 @@ test("the gateway tells its address and authority to all who may log in, and may
     resources.map((resource) => `${resource}: ${verbs.join(" ")}`),
   );
   expect(rights).toEqual(["runs: get list watch", "tokenreviews: create", "subjectaccessreviews: create"]);
-  expect((await render("kruntimes", {})).stdout).not.toMatch(/name: \S*gateway/);
+  expect((await render("kruntimes", { policies: { enabled: false } })).stdout).not.toMatch(/name: \S*gateway/);
 });
 
 test("runExtensionAPI.enabled=false leaves out all of it", async () => {

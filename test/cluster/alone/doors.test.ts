@@ -110,7 +110,7 @@ test("with sessions.requireCreate a read-only role cannot connect by either rout
   await kubectl([
     "create",
     "rolebinding",
-    "editor",
+    "edit-by-token",
     "-n",
     namespace,
     "--clusterrole=edit",
