@@ -37,8 +37,12 @@ test("a bundled executor serves until it is told to end", async () => {
     cwd: directory,
     stdio: ["ignore", "ignore", "pipe"],
   });
-  const [line] = await once(child.stderr, "data");
-  expect(String(line)).toMatch(/"message":"serving"/);
+  // This bundle has no native libraries, so a warning about the watchdog comes first.
+  let log = "";
+  child.stderr.on("data", (data: Buffer) => {
+    log += data;
+  });
+  await expect.poll(() => log).toMatch(/"message":"serving"/);
   const client = new GrpcExecutorClient(socket);
   expect(await client.health()).toMatchObject({ healthy: true });
   client.close();

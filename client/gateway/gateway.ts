@@ -1,6 +1,5 @@
 /** Adapter: the connection to the Runtime Gateway of a cluster. */
 
-import tls from "node:tls";
 import { buildConnector, type Dispatcher, Pool } from "undici";
 import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
 import { statusError } from "#kube/http-status.ts";
@@ -25,9 +24,6 @@ export interface GatewayAnswer {
   /** Comes in pieces; to be read once. */
   readonly body: AsyncIterable<Uint8Array>;
 }
-
-/** The PEM of the CAs that Node.js trusts by default. Versions before 22.15 can list only the bundled ones. */
-export const systemCas = (): string => (tls.getCACertificates?.() ?? tls.rootCertificates).join("\n");
 
 /** Sends requests in the name of a user of the cluster. */
 export class Gateway {

@@ -2,7 +2,7 @@ import { gatewayAddress } from "#api/gateway-api.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";
-import { systemCas } from "./gateway.ts";
+import { systemCas } from "./system-cas.ts";
 
 /** Where a gateway is, and what its certificate is checked against. */
 export interface GatewayPlace {

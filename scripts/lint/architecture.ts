@@ -122,6 +122,7 @@ export const adapters: readonly string[] = [
   "console/server/trusting-fetch.ts",
   "console/web/browser/",
   "client/gateway/gateway.ts",
+  "client/gateway/system-cas.ts",
   "extension-api/server/https-server.ts",
   "gateway/functions/agent-pools.ts",
   "gateway/server.ts",
