@@ -58,8 +58,8 @@ export function objectsOf(caches: Caches): Objects {
 
 // What placement does not read is not kept: a Run may bring 256 KiB of script, and there may be 100,000 Runs.
 
-function trimRun(run: Run): Run {
-  const { source, env = [], artifactInputs: _inputs, mode: _mode, ...spec } = run.spec;
+export function trimRun(run: Run): Run {
+  const { source, env = [], artifactInputs: _inputs, mode, ...spec } = run.spec;
   const { annotations: _annotations, ...metadata } = run.metadata;
   const credentialsSecretName = source?.credentialsSecretName;
   const references = env.filter(({ valueFrom }) => valueFrom !== undefined);
@@ -68,13 +68,15 @@ function trimRun(run: Run): Run {
     metadata,
     spec: {
       ...spec,
+      // The mode of a task holds its arguments, and a Run without a mode counts as a task.
+      ...(mode !== undefined && mode.task === undefined && { mode }),
       ...(credentialsSecretName !== undefined && { source: { credentialsSecretName } }),
       ...(references.length > 0 && { env: references }),
     },
   };
 }
 
-function trimRuntime(runtime: Runtime): Runtime {
+export function trimRuntime(runtime: Runtime): Runtime {
   const { annotations: _annotations, ...metadata } = runtime.metadata;
   return { ...runtime, metadata, spec: { ...runtime.spec, template: { spec: { containers: [] } } } };
 }
