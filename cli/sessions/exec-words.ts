@@ -12,6 +12,8 @@ export function commandIn(given: readonly string[], exec: Command): string | rea
   const advice = "Write krt session exec NAME [FLAGS] -- COMMAND.";
   const dashes = given[0]?.startsWith("-") ? [...given, "--"].indexOf("--") : -1;
   const { unknown, operands } = exec.parseOptions(given.slice(0, Math.max(0, dashes)));
+  // Without `--`, only a single command string is unambiguous: the flags of a longer command could be mistaken for krt's.
+  if (dashes === given.length && unknown.length === 0 && operands.length === 1) return operands[0] ?? "";
   const [stray] = [...unknown, ...operands];
   if (stray !== undefined) throw new CliError(`${stray} is no flag of session exec`, { advice });
   const [first, ...more] = given.slice(dashes + 1);

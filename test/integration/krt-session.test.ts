@@ -103,6 +103,8 @@ test("flags may stand between the name and the dashes, as for kubectl exec", asy
     code: 2,
     err: expect.stringContaining("--nope"),
   });
+  expect((await krt(["exec", "flags", "--env", "A=2", "echo $A; echo b"])).out).toBe("2\nb\n");
+  expect(await krt(["exec", "flags", "--env", "A=2", "echo", "a"])).toMatchObject({ code: 2 });
   expect(await krt(["exec", "flags", "--"])).toMatchObject({ code: 2 });
 });
 
