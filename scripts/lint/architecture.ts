@@ -129,6 +129,7 @@ export const adapters: readonly string[] = [
   "console/server/trusting-fetch.ts",
   "console/web/browser/",
   "sdk/typescript/gateway/gateway.ts",
+  "sdk/typescript/gateway/system-cas.ts",
   "extension-api/server/https-server.ts",
   "gateway/functions/agent-pools.ts",
   "gateway/server.ts",

@@ -2,7 +2,8 @@ import { gatewayAddress } from "#api/gateway-api.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";
-import { type GatewayAddress, systemCas } from "./gateway.ts";
+import type { GatewayAddress } from "./gateway.ts";
+import { systemCas } from "./system-cas.ts";
 
 /**
  * The cluster has no gateway, or has not published its address.

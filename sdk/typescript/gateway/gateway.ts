@@ -1,6 +1,5 @@
 /** Adapter: the connection to the Runtime Gateway of a cluster. */
 
-import tls from "node:tls";
 import { buildConnector, type Dispatcher, Pool } from "undici";
 import { callIdHeader, failureHeader } from "#api/gateway-api.ts";
 import { statusError } from "#kube/http-status.ts";
@@ -32,9 +31,6 @@ export interface GatewayAnswer {
   /** The body, which can be read only once. */
   readonly body: AsyncIterable<Uint8Array>;
 }
-
-/** The PEM of the CAs that Node.js trusts by default. Versions before 22.15 can list only the bundled ones. */
-export const systemCas = (): string => (tls.getCACertificates?.() ?? tls.rootCertificates).join("\n");
 
 /** Sends requests with a cluster user's credentials. */
 export class Gateway {
