@@ -48,8 +48,8 @@ test("everything can be said", () => {
 });
 
 test.each([
-  ["no image", ["--agent-role=r"], "kruntimes controller: --image is missing"],
-  ["no role for agents", ["--image=i"], "--agent-role is missing"],
+  ["no image", ["--agent-role=r"], "kruntimes controller: --image is required"],
+  ["no role for agents", ["--image=i"], "--agent-role is required"],
   ["an unknown pull policy", [...needed, "--image-pull-policy=Sometimes"], "one of Always, IfNotPresent, Never"],
   [
     "resources that are no JSON",

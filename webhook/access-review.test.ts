@@ -100,12 +100,12 @@ test.each([
   ["a number for a denial", { allowed: true, denied: 0 }],
   ["nothing", null],
 ])("an answer with %s is none", async (_, status) => {
-  await expect(review(status).answer).rejects.toThrow("does not say whether it is allowed");
+  await expect(review(status).answer).rejects.toThrow("does not specify whether access is allowed");
 });
 
 test("no answer at all is none", async () => {
   const { transport } = server(() => undefined);
-  await expect(reviewUse(transport, ann, workspace)).rejects.toThrow("does not say whether it is allowed");
+  await expect(reviewUse(transport, ann, workspace)).rejects.toThrow("does not specify whether access is allowed");
 });
 
 test("an error of the API server is passed on", async () => {

@@ -188,7 +188,7 @@ test("a refusal has the path of each field, what is wrong and what to write, as 
     details: { kind: "Run", group: "kruntimes.io", name: "a" },
   });
   expect(refusal.message).toMatch(
-    /^Run\.kruntimes\.io "a" is invalid: \[spec\.env\[0\]\.name: .*spec\.isolation: a Run with/,
+    /^Run\.kruntimes\.io "a" is invalid: \[spec\.env\[0\]\.name: .*spec\.isolation: an isolated Run/,
   );
   const fields = refusal.details.causes.map(({ field }: { field: string }) => field);
   expect(fields).toEqual(["spec.env[0].name", "spec.isolation"]);

@@ -210,7 +210,7 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
   "times that are none": {
     yaml: job("timeout: 0s, retry: {attempts: 2, backoff: 9999h}", "{name: s, run: x, timeout: 9000h}"),
     want: [
-      /^spec\.jobs\.a\.timeout: 0s is not within/,
+      /^spec\.jobs\.a\.timeout: 0s is outside the range/,
       /^spec\.jobs\.a\.retry\.backoff: /,
       /^spec\.jobs\.a\.steps\[0\]\.timeout: /,
     ],

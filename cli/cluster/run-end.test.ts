@@ -26,7 +26,7 @@ test.each(Object.entries(cases))("%s", (_, [status, code, end]) => {
 });
 
 test("only known reasons have advice", () => {
-  expect(adviceFor("NoReadyPods")).toMatch(/^Look at /);
+  expect(adviceFor("NoReadyPods")).toMatch(/^Check the Runtime's Pods/);
   expect(adviceFor("toString")).toBeUndefined();
   expect(adviceFor(undefined)).toBeUndefined();
 });

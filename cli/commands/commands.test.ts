@@ -138,10 +138,10 @@ test.each(Object.entries(mistakes))("%s", async (_, { argv, want }) => {
 test("reasons are looked up case-insensitively, and can be listed", async () => {
   expect(await krt(["explain", "noreadypods"])).toEqual({
     code: 0,
-    out: "NoReadyPods (A Run that waits)\n  The Runtime has no ready Pod.\n  Look at the Pods and conditions of the Runtime.\n",
+    out: "NoReadyPods (Waiting Runs)\n  The Runtime has no ready Pods.\n  Check the Runtime's Pods and conditions.\n",
     err: "",
   });
-  expect((await krt(["explain"])).out).toMatch(/^A Run that waits:\n {2}RuntimeNotFound\n/);
+  expect((await krt(["explain"])).out).toMatch(/^Waiting Runs:\n {2}RuntimeNotFound\n/);
 });
 
 test.each(["bash", "zsh", "fish"])("the completion script for %s calls krt", async (shell) => {

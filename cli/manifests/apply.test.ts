@@ -72,7 +72,7 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
   "a field that is not supported, with what to write instead": {
     documents: [runtime, workflow.replace("runs-on: bash", "snapshot: x\n      runs-on: bash")],
     want: [
-      "f.yaml:13:7: Workflow ci: spec.jobs.build.snapshot: not supported. Build an image of your own and name it in the template of a Runtime.",
+      "f.yaml:13:7: Workflow ci: spec.jobs.build.snapshot: not supported. Build a custom image and use it in the template of a Runtime.",
     ],
   },
   "what breaks a pattern, in words": {
@@ -90,8 +90,8 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
   "what a rule forbids": {
     documents: [runtime, run.replace('source: {inline: "true"}', "source: {commitSHA: abc}")],
     want: [
-      "f.yaml:10:23: Run hello: spec.source: a task needs a program: source.inline, source.repoURL, or a command in mode.task.args",
-      "f.yaml:10:23: Run hello: spec.source: commitSHA needs repoURL",
+      "f.yaml:10:23: Run hello: spec.source: a task requires a program: source.inline, source.repoURL, or a command in mode.task.args",
+      "f.yaml:10:23: Run hello: spec.source: commitSHA requires repoURL",
     ],
   },
   "what is missing, at the place where it would be": {

@@ -49,7 +49,7 @@ test("a failed Run shows its reason, advice, earlier attempts and results", () =
     "Reason:    ExitNonZero",
     "Message:   exit code 7:",
     "           the last \\u001b[31mwords",
-    "Advice:    Read the logs of the Run.",
+    "Advice:    Read the Run's logs.",
     "Pod:       pod-1",
     "Attempt:   2",
     `Started:   ${at(4)}`,

@@ -27,7 +27,7 @@ test("a waiting Run is reported with its message and advice", () => {
     {
       label: "a",
       reason: "NoReadyPods",
-      text: "Runtime bash has no ready Pod. Look at the Pods and conditions of the Runtime.",
+      text: "Runtime bash has no ready Pod. Check the Runtime's Pods and conditions.",
     },
   ]);
 });

@@ -22,13 +22,13 @@ const failures: Record<string, { run: Run; stderr: string[]; want: string[] }> =
   "a message that quotes stderr needs no repetition": {
     run: aRun("a", { phase: "Failed", reason: "ExitNonZero", message: "exit code 1: one\ntwo" }),
     stderr: ["one", "two", ""],
-    want: ["a failed: ExitNonZero: The program ended with an exit code other than 0. Read the logs of the Run."],
+    want: ["a failed: ExitNonZero: The program exited with a non-zero exit code. Read the Run's logs."],
   },
   "where it does not, the last lines are shown": {
     run: aRun("a", { phase: "Timeout", reason: "Timeout", message: "the attempt ran longer than 1s" }),
     stderr: ["still\u0007 waiting"],
     want: [
-      "a failed: Timeout: The attempt ran longer than its timeout. Raise the timeout or make the program faster.",
+      "a failed: Timeout: The attempt exceeded its timeout. Increase the timeout, or make the program faster.",
       "  last lines:",
       "    still\\u0007 waiting",
     ],

@@ -56,7 +56,7 @@ test("a kubeconfig with invalid YAML is reported with the position of the error"
   const file = join(directory, "broken");
   await writeFile(file, "a: [\n");
   await expect(systemConnect({ file }, searchContext)).rejects.toThrow(
-    `the kubeconfig ${file} is no YAML: Flow sequence in block collection must be sufficiently indented and end with a ] at line 2, column 1`,
+    `the kubeconfig ${file} is not valid YAML: Flow sequence in block collection must be sufficiently indented and end with a ] at line 2, column 1`,
   );
 });
 
@@ -81,7 +81,9 @@ test("in a Pod, nothing is sent if the CA did not sign the server's certificate"
 });
 
 test("in a Pod there is no context to choose", async () => {
-  await expect(systemConnect({ context: "prod" }, searchContext)).rejects.toThrow(/no context prod: in a Pod/);
+  await expect(systemConnect({ context: "prod" }, searchContext)).rejects.toThrow(
+    /context "prod" not found: this Pod has no kubeconfig/,
+  );
 });
 
 test("a kubeconfig in the home directory takes precedence over the service account", async () => {

@@ -21,7 +21,7 @@ test("an issuer is https and has a client", () => {
     clientId: "console",
     scopes: ["openid", "profile", "email"],
   });
-  expect(() => parseFlags([...needed, issuer])).toThrow("kruntimes console: --oidc-client-id is missing");
+  expect(() => parseFlags([...needed, issuer])).toThrow("kruntimes console: --oidc-client-id is required");
   expect(() => parseFlags([...needed, "--oidc-issuer-url=http://id.test"])).toThrow("is not an HTTPS URL");
-  expect(() => parseFlags(["--tls-cert-file=c", "--tls-key-file=k"])).toThrow("--session-key-file is missing");
+  expect(() => parseFlags(["--tls-cert-file=c", "--tls-key-file=k"])).toThrow("--session-key-file is required");
 });

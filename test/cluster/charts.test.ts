@@ -234,17 +234,17 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
   "a Secret for the webhook and none for the console": {
     chart: "kruntimes",
     values: { ...givenBoth, console: { enabled: true } },
-    message: "console.tls.existingSecret is missing",
+    message: "console.tls.existingSecret is required",
   },
   "single sign-on without a client": {
     chart: "kruntimes",
     values: { console: { enabled: true, oidc: { issuerURL: "https://id.example.com" } } },
-    message: "console.oidc.clientID is missing",
+    message: "console.oidc.clientID is required",
   },
   "a Secret for the webhook and none for the gateway": {
     chart: "kruntimes",
     values: { ...givenBoth, gateway: { enabled: true } },
-    message: "gateway.tls.existingSecret is missing",
+    message: "gateway.tls.existingSecret is required",
   },
   "an address of the gateway without TLS": {
     chart: "kruntimes",
@@ -269,7 +269,7 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
   "a Secret that nobody asked for": {
     chart: "kruntimes",
     values: { webhook: { tls: { existingSecret: "mine" } } },
-    message: "webhook.tls.existingSecret is set, but webhook.tls.source is chart: set it to secret",
+    message: "webhook.tls.existingSecret is set, but webhook.tls.source is chart: set the source to secret",
   },
   "an authority beside cert-manager": {
     chart: "kruntimes",
@@ -279,12 +279,12 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
   "an issuer without cert-manager": {
     chart: "kruntimes",
     values: { webhook: { tls: { issuerRef: { name: "mine" } } } },
-    message: "webhook.tls.issuerRef is set, but webhook.tls.source is chart: set it to cert-manager",
+    message: "webhook.tls.issuerRef is set, but webhook.tls.source is chart: set the source to cert-manager",
   },
   "a Secret for one part only": {
     chart: "kruntimes",
     values: { runExtensionAPI: { tls: { existingSecret: "mine" } } },
-    message: "runExtensionAPI.tls is set, but webhook.tls.source is chart: set that to secret",
+    message: "runExtensionAPI.tls is set, but webhook.tls.source is chart: set the source to secret",
   },
   "an issuer without a name": {
     chart: "kruntimes",

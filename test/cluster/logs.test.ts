@@ -150,7 +150,7 @@ test("a credential lacking that subresource permission is denied by the API serv
   const { code, stdout, stderr } = await krt.run(["logs", "secret", "-n", namespace.name]);
   expect(code).toBe(5);
   expect(stdout).toBe("");
-  expect(stderr).toContain(`you may not get runs/log in namespace ${namespace.name} (403 Forbidden)`);
+  expect(stderr).toContain(`you do not have permission to get runs/log in namespace ${namespace.name} (403 Forbidden)`);
   const logs = logsOf(clientWithToken(token)).getLogs(namespace.name, "secret");
   await expect(logs.do().raw()).rejects.toMatchObject({ name: "StatusError", code: 403, reason: "Forbidden" });
 });
@@ -342,7 +342,7 @@ test("a 409 Conflict tells that the Run's Pod, and its log with it, is gone", as
   const { code, stderr } = await krt.run(["logs", "short", "-n", other.name]);
   expect([code, stderr]).toEqual([
     5,
-    expect.stringMatching(/^krt: the log of Run short is gone with its Pod runtime-bash-\S+: nothing brings it back\n/),
+    expect.stringMatching(/^krt: the log of Run short was deleted with Pod runtime-bash-\S+ and cannot be recovered\n/),
   ]);
 });
 
@@ -363,8 +363,8 @@ test("while the service is away logs are a 503; a namespace that is deleted mean
     await using krt = await KrtUser.make(async () => ({ token: await reader("while-away", ["done"]) }));
     const { code, stderr } = await krt.run(["logs", "done", "-n", namespace.name]);
     expect(code).toBe(4);
-    expect(stderr).toContain("krt: the log service of the cluster does not answer: ");
-    expect(stderr).toContain("`kubectl get apiservice v1alpha1.logs.kruntimes.io` tells why");
+    expect(stderr).toContain("krt: the cluster's log service is unavailable: ");
+    expect(stderr).toContain("`kubectl get apiservice v1alpha1.logs.kruntimes.io`");
     await kubectl(["delete", "namespace", doomed.name, "--wait=false"]);
     const condition = '{.status.conditions[?(@.type=="NamespaceDeletionDiscoveryFailure")].status}';
     const blocked = () => kubectl(["get", "namespace", doomed.name, "-o", `jsonpath=${condition}`]);
@@ -383,7 +383,7 @@ test("a second release is refused with a clear message, and is welcome without t
   const { code, stderr } = await attempt("helm", install, { input: values });
   expect(code).toBe(1);
   expect(stderr).toContain(
-    `APIService v1alpha1.logs.kruntimes.io belongs to release ${platformNamespace}/${release}: exactly one release of a cluster may own it. ` +
+    `APIService v1alpha1.logs.kruntimes.io belongs to release ${platformNamespace}/${release}: only one release in a cluster can own it. ` +
       "Set runExtensionAPI.enabled=false for this release",
   );
   const without = await attempt(

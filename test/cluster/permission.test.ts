@@ -229,7 +229,7 @@ test("copied labels and owner references give nobody else the controller's way",
   await allowed(ann(), (attempt) => bashRun(n, `ann-${attempt}`, "true"));
   expect(await answer(ann(), childOf(build, "copied"))).toMatchObject({
     code: 403,
-    text: expect.stringContaining("ann may not make an object that a WorkflowRun controls"),
+    text: expect.stringContaining("ann may not set a WorkflowRun as the controller"),
   });
   const copied = (name: string) => childOf(build, name, { ownerReferences: [] });
   expect(await answer(ann(), copied("copied"))).toMatchObject({

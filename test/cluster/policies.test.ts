@@ -55,7 +55,7 @@ test("a token taken from a Pod is worth its own Runs, and nothing of another Pod
     thief.of(runs).update({ ...run, status: { ...run.status, phase: "Succeeded" } } as Run, "status");
   const refused = await end(ofSecond).catch((error: unknown) => error);
   expect(isForbidden(refused), String(refused)).toBe(true);
-  expect(String(refused)).toContain("only the agent of the Pod that a Run is assigned to may write its status");
+  expect(String(refused)).toContain("only the agent of the assigned Pod may write the status");
   // Its own Run it may end: that is what the token is for.
   expect((await end(ofFirst)).status?.phase).toBe("Succeeded");
   await expect(thief.of(runs).create(bashRun(namespace.name, "c", "true"))).rejects.toMatchObject({ code: 403 });
@@ -134,7 +134,7 @@ test("nobody but the controller puts a Run in the place of a workflow's next ste
     .toBe("created");
   const refused = await plant("planted", true).catch((error: unknown) => error);
   expect(isForbidden(refused), String(refused)).toBe(true);
-  expect(String(refused)).toContain(`${user} may not make an object that a WorkflowRun controls`);
+  expect(String(refused)).toContain(`${user} may not set a WorkflowRun as the controller`);
 });
 
 test("the controller can write nothing of other Pods, ReplicaSets and bindings than those of Runtimes", async () => {
@@ -155,11 +155,11 @@ test("the controller can write nothing of other Pods, ReplicaSets and bindings t
       input === undefined ? {} : { input: JSON.stringify(input) },
     );
   const refused: Record<string, Awaited<ReturnType<typeof attempt>>> = {
-    "the controller may write replicasets of Runtimes only": await asController(["create", "-f", "-"], {
+    "may only write replicasets that belong to a Runtime": await asController(["create", "-f", "-"], {
       ...set,
       spec,
     }),
-    "the controller may write rolebindings of Runtimes only": await asController(["delete", "rolebinding", "people"]),
+    "may only write rolebindings that belong to a Runtime": await asController(["delete", "rolebinding", "people"]),
     "the controller may change only the annotations": await asController([
       "label",
       "pod",

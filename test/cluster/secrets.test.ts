@@ -60,7 +60,7 @@ test("values reach the program and nobody else; what is absent is told, and what
     client.of(runs).create(bashRun(namespace.name, name, "true", { env: [fromSecret("V", "later", "key")] }));
   const early = await finished(client, await uses("early"));
   expect(early.status).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable" });
-  expect(early.status?.message).toContain("there is no Secret later with a key key; create it");
+  expect(early.status?.message).toContain("Secret later with key key was not found; create it");
   await client.of(secrets).create({ metadata: at("later"), stringData: { key: "value" } });
   let tries = 0;
   await expect

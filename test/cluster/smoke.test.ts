@@ -100,6 +100,6 @@ test("an injector without a target says what is missing, where kubectl shows it"
     ({ status }) => status?.phase === "Failed",
   );
   expect(await kubectl(["logs", "-n", namespace.name, "executor", "-c", "injector"])).toBe(
-    "kruntimes inject: --target is missing\n",
+    "kruntimes inject: --target is required\n",
   );
 });

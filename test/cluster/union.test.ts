@@ -123,9 +123,9 @@ test("an old agent brings to an end what it began, although the chart of today h
       .poll(async () => (await move("b", "Scheduled", "--dry-run=server")).stderr, { timeout: 20_000, interval: 500 })
       .toContain("denied request");
     expect(await move("a", "Prepared"), "as the last release did").toMatchObject({ code: 0 });
-    expect((await move("a", "Succeeded")).stderr, "no agent does that in either release").toContain("may only move");
+    expect((await move("a", "Succeeded")).stderr, "no agent does that in either release").toContain("not allowed by");
     expect(await move("a", "Running"), "as the last release did").toMatchObject({ code: 0 });
-    expect((await move("a", "Prepared")).stderr, "nor that").toContain("may only move");
+    expect((await move("a", "Prepared")).stderr, "nor that").toContain("not allowed by");
     expect(await move("a", "Succeeded"), "as both do").toMatchObject({ code: 0 });
   } finally {
     for (const { kind, metadata } of [binding, ...objects]) {

@@ -182,7 +182,7 @@ test("an action that is deleted while krt waits ends the command with 5 and its 
   if (metadata !== undefined) await cluster.client.of(workflowActions).delete(metadata);
   const ended = await waiting;
   expect(ended.code).toBe(5);
-  expect(ended.err).toContain(`Stop of deleted: WorkflowAction ${metadata?.name} was deleted before it was answered`);
+  expect(ended.err).toContain(`Stop of deleted: WorkflowAction ${metadata?.name} was deleted before it was processed`);
 });
 
 test("Ctrl-C while krt waits is no time-out: the action stays, and is named", async () => {
@@ -198,8 +198,8 @@ test("Ctrl-C while krt waits is no time-out: the action stays, and is named", as
   interrupted.abort();
   const ended = await waiting;
   expect(ended.code).toBe(130);
-  expect(ended.err).toMatch(/nobody waits for WorkflowAction left-suspend-\w+ any more/);
-  expect(ended.err).not.toContain("not answered within");
+  expect(ended.err).toMatch(/stopped waiting for WorkflowAction left-suspend-\w+/);
+  expect(ended.err).not.toContain("not processed within");
 });
 
 test("a selector or --all that means nobody is an error, not a silent success", async () => {
@@ -215,7 +215,7 @@ test("a selector or --all that means nobody is an error, not a silent success", 
     const { code, out, err } = await krt(args);
     expect([code, out], args.join(" ")).toEqual([2, ""]);
     expect(err, args.join(" ")).toMatch(
-      /^krt: there is no WorkflowRun in namespace \w+ to \w+\n {5}Nothing was done.\n$/,
+      /^krt: found no WorkflowRuns to \w+ in namespace \w+\n {5}Nothing was changed.\n$/,
     );
   }
 });

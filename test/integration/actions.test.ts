@@ -131,10 +131,10 @@ test("of several names all are tried and each is reported; the exit code tells w
   const ended = await krt("suspend", "several", "absent", "terminated");
   expect(ended.code).toBe(5);
   expect(ended.out).toMatch(/^WorkflowRun several is suspended/);
-  expect(ended.err).toContain("krt: Suspend of absent: there is no WorkflowRun absent in namespace default");
+  expect(ended.err).toContain('krt: Suspend of absent: WorkflowRun "absent" not found in namespace default');
   expect(ended.err).toContain("krt: Suspend of terminated: WorkflowCompleted");
-  expect((await krt("suspend")).err).toContain("nothing to suspend is named");
-  expect((await krt("suspend", "several", "--all")).err).toContain("exclude each other");
+  expect((await krt("suspend")).err).toContain("no WorkflowRuns specified to suspend");
+  expect((await krt("suspend", "several", "--all")).err).toContain("cannot be combined");
 });
 
 test("--selector and --all mean runs that have not ended", async () => {
@@ -157,12 +157,12 @@ test("what is not answered in time was accepted, and the message names the actio
     resource.startsWith("workflowactions") && verb === "update" ? { kind: "internal" } : undefined;
   const late = await krt("stop", "slow", "--timeout", "300ms");
   expect(late.code).toBe(3);
-  const [, name = ""] = /WorkflowAction (\S+) was accepted and not answered within 0.3 s/.exec(late.err) ?? [];
+  const [, name = ""] = /WorkflowAction (\S+) was accepted but not processed within 0.3 s/.exec(late.err) ?? [];
   expect((await cluster.get(workflowActions, name)).spec.action).toBe("Stop");
   const unanswered = await krt("terminate", "slow", "--no-wait");
   expect(unanswered).toMatchObject({
     code: 0,
-    out: expect.stringContaining("Terminate of WorkflowRun slow is asked for"),
+    out: expect.stringContaining("Terminate requested for WorkflowRun slow"),
   });
   faults.onRequest = undefined;
   await cluster.until(workflowActions, name, ({ status }) => status?.phase === "Succeeded");

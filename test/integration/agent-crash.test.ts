@@ -132,6 +132,6 @@ test("artifacts that brought the agent down are not stored again: the attempt fa
   made.start();
   const status = await made.untilOver("run");
   expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactInvalid", exitCode: 0, outputs: { key: "value" } });
-  expect(status.message).toContain("the agent ran out of memory while it stored the artifacts; leave fewer files");
+  expect(status.message).toContain("the agent ran out of memory while storing the artifacts; write fewer files");
   expect(stored).not.toContain("store.put");
 });

@@ -104,7 +104,7 @@ test("a Run that comes to a workspace that is being deleted is handed back witho
   await world.assign("b");
   const status = await world.untilOver("b");
   expect(status).toMatchObject({ phase: "Pending", reason: "HandedBack" });
-  expect(status.message).toContain("workspace ws is being deleted and takes no new Run");
+  expect(status.message).toContain("workspace ws is being deleted and is not accepting new Runs");
   expect(status.attempt ?? 0).toBe(0);
   expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded" });
 });
@@ -305,7 +305,7 @@ test("outputs of a program that failed, and that the API server will not have, a
   await world.assign("a");
   const status = await world.untilOver("a");
   expect(status).toMatchObject({ phase: "Failed", reason: "ExitNonZero", exitCode: 3 });
-  expect(status.message).toMatch(/^exit code 3; its outputs are not recorded: .*status.outputs: Invalid value$/);
+  expect(status.message).toMatch(/^exit code 3; its outputs were not recorded: .*status.outputs: Invalid value$/);
 });
 
 test("an agent that restarts while it reads what a failed program wrote tells it all the same", async () => {

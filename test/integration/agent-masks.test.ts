@@ -37,7 +37,7 @@ test.each([
   ["many", Array.from({ length: 1025 }, (_, n) => `::add-mask::value-${n}`).join("\n")],
   ["large", [..."abcdef"].map((letter) => `::add-mask::${letter.repeat(50_000)}`).join("\n")],
 ])("after masks that are too %s nothing more is shown", async (_, commands) => {
-  expect((await logOf("one", commands, "later")).at(-1)).toContain("more than can be masked");
+  expect((await logOf("one", commands, "later")).at(-1)).toContain("the limit for ::add-mask:: values was exceeded");
 });
 
 test("a status message that quotes the outputs file hides what the log hides", async () => {

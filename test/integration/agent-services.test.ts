@@ -51,5 +51,5 @@ test("a session succeeds when it is drained", async () => {
 
 test("a session expires when nothing is asked of it", async () => {
   await inherit(session);
-  expect(await end()).toMatchObject({ phase: "Timeout", message: "nothing was asked of it for 10s" });
+  expect(await end()).toMatchObject({ phase: "Timeout", message: "no requests were received for 10s" });
 });

@@ -82,7 +82,7 @@ test("what a Run with `shared` writes for later ones reaches those with `shared`
     { env: { A: "own" } },
     { env: { A: "handed", B: "own" }, pathPrefix: "/b:/a" },
   ]);
-  expect((await world.status("last")).message).toContain("KRUNTIME_RUN_UID is set by the platform");
+  expect((await world.status("last")).message).toContain("KRUNTIME_RUN_UID is set by kruntimes");
 });
 
 test("an agent that is stopped in the middle of a question does not blame its executor", async () => {

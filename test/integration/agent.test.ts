@@ -272,7 +272,7 @@ test("artifacts that are not stored soon after the time limit are given up, befo
   await world.assign("a");
   const status = await world.untilOver("a");
   expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable", outputs: { made: "1" } });
-  expect(status.message).toMatch(/were not stored within 50s after the time limit; raise spec.timeout/);
+  expect(status.message).toMatch(/were not stored within 50s after the timeout; raise spec.timeout/);
   // The controller takes a Run away 60 s after its time limit.
   expect(parseDuration(status.duration)).toBeLessThan(62_000);
   expect(parseDuration(status.duration)).toBeGreaterThan(59_000);
@@ -413,7 +413,9 @@ test("an agent that restarts and does not find the Secret any more says that it 
   world.references.put("Secret", "db");
   world.start();
   expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
-  expect(messages()).toContain("a Secret of this Run is gone: if the program prints its value, it is not masked");
+  expect(messages()).toContain(
+    "a Secret that this Run uses is no longer available; if the program prints its value, the value will not be masked",
+  );
 });
 
 test("a Run that refers to what the Pod has not is told at its first assignment", async () => {
@@ -428,6 +430,6 @@ test("a Run in a workspace is told that a new workspace comes to a Pod that has 
   await world.createRun("a", { env: fromDb, workspace: { name: "ws" } });
   await world.assign("a");
   expect((await world.untilOver("a")).message).toContain(
-    "add it to spec.secrets of the Runtime, then use a new workspace: workspace ws stays on a Pod from before",
+    "add it to spec.secrets of the Runtime, then use a new workspace: workspace ws stays on a Pod that was created before the change",
   );
 });

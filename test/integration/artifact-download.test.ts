@@ -109,7 +109,7 @@ test("other ports of a Pod, and Pods that do not run, are refused with a word", 
   const name = pod?.metadata.name ?? "";
   await expect(forwardPort(cluster.transport, { namespace, name }, 8080)).rejects.toMatchObject({
     code: 400,
-    message: expect.stringContaining(`forwards port ${podPorts.artifacts} only`),
+    message: expect.stringContaining(`forwards only port ${podPorts.artifacts}`),
   });
   await expect(forwardPort(cluster.transport, { namespace, name: "nobody" }, podPorts.artifacts)).rejects.toMatchObject(
     {

@@ -73,14 +73,14 @@ const digest = (bytes: Uint8Array) => `sha256:${createHash("sha256").update(byte
 const refused: Record<string, { inputs: () => Promise<Run["spec"]["artifactInputs"]>; says: RegExp }> = {
   "a wrong digest": {
     inputs: async () => [input("file", "x", { digest: `sha256:${"0".repeat(64)}` })],
-    says: /spec\.artifactInputs\[0\] \("file" to "x"\): the bytes have digest sha256:[0-9a-f]{64}, the reference says/,
+    says: /spec\.artifactInputs\[0\] \("file" to "x"\): the downloaded data has digest sha256:[0-9a-f]{64}, but the reference specifies/,
   },
   "bytes that were changed since": {
     inputs: async () => {
       await writeFile(stored(ref("damaged")), "PLAIN\n");
       return [input("file", "ok"), input("damaged", "x")];
     },
-    says: /spec\.artifactInputs\[1\] \("damaged" to "x"\): the bytes have digest/,
+    says: /spec\.artifactInputs\[1\] \("damaged" to "x"\): the downloaded data has digest/,
   },
   "an object that has vanished": {
     inputs: async () => {
@@ -131,9 +131,9 @@ test("what is at the destination stays, unless it is the same or an earlier atte
   expect(first).toMatchObject({ phase: "Succeeded" });
   const taken = await outcome("taken", "true", { workspace, artifactInputs: [input("file", "taken")] });
   expect(taken).toMatchObject({ phase: "Failed", reason: "ArtifactInputFailed" });
-  expect(taken?.message).toContain("a file with other content is there already; choose another path");
+  expect(taken?.message).toContain("a file with different content already exists; choose another path");
   const dir = await outcome("dir", "true", { workspace, artifactInputs: [input("file", "dir")] });
-  expect(dir?.message).toContain("a directory with other content is there already");
+  expect(dir?.message).toContain("a directory with different content already exists");
   const same = await outcome("same", "test $(cat taken) = mine", {
     workspace,
     artifactInputs: [input("file", "same")],
@@ -178,7 +178,5 @@ test("an artifact of another namespace is refused, also when both have their sto
   const at = { name: "thief", namespace: theirs };
   const { status } = await until(cluster.client, runs, at, (run) => run.status?.completionTime !== undefined, 60_000);
   expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactInputFailed" });
-  expect(status?.message).toContain(
-    "belong to another cluster or namespace; only artifacts of the own one can be read",
-  );
+  expect(status?.message).toContain("belong to another cluster or namespace, and cannot be read from this namespace");
 });

@@ -225,7 +225,7 @@ test("the log tells of a sweep that has removed something, and of no other", asy
   await stored("gone");
   world.start();
   for (let turn = 0; turn < 3; turn++) await nextSweep();
-  expect(world.logger.lines.filter(({ message }) => String(message).includes("are removed"))).toMatchObject([
-    { runs: 1 },
-  ]);
+  expect(
+    world.logger.lines.filter(({ message }) => String(message).includes("removed unreferenced artifacts")),
+  ).toMatchObject([{ runs: 1 }]);
 });

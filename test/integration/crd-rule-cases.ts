@@ -23,7 +23,7 @@ const run = (spec: object, refused?: RuleCase["refused"], old?: object): RuleCas
 });
 const by = (path: string, message: RegExp) => ({ path, message });
 const git = { repoURL: "https://example.com/r.git" };
-const noProgram = /a task needs a program/;
+const noProgram = /a task requires a program/;
 const immutable = /cannot be changed; create a new object instead/;
 
 const ref = (over: object = {}) => ({
@@ -49,25 +49,28 @@ const runCases: Record<string, RuleCase> = {
   "no mode": run({ mode: {} }, by("spec.mode", /exactly one of task, function and session/)),
   "an entrypoint beside an inline script": run(
     { mode: { task: { entrypoint: "a" } } },
-    by("spec.mode.task.entrypoint", /entrypoint names a file of source.repoURL/),
+    by("spec.mode.task.entrypoint", /entrypoint requires source.repoURL/),
   ),
   "an entrypoint that climbs": run(
     { source: git, mode: { task: { entrypoint: "../x" } } },
     by("spec.mode.task.entrypoint", /should match/),
   ),
-  "inline and git": run({ source: { inline: "true", ...git } }, by("spec.source", /exclude each other/)),
-  "a commit without repository": run({ source: { inline: "x", commitSHA: "a" } }, by("spec.source", /needs repoURL/)),
+  "inline and git": run({ source: { inline: "true", ...git } }, by("spec.source", /mutually exclusive/)),
+  "a commit without repository": run(
+    { source: { inline: "x", commitSHA: "a" } },
+    by("spec.source", /requires repoURL/),
+  ),
   "credentials without repository": run(
     { source: { inline: "x", credentialsSecretName: "a" } },
-    by("spec.source", /needs repoURL/),
+    by("spec.source", /requires repoURL/),
   ),
   "a file name without inline source": run(
     { source: { ...git, inlinePath: "a.py" }, mode: { function: { handler: "a.b" } } },
-    by("spec.source", /inlinePath needs inline/),
+    by("spec.source", /inlinePath requires inline/),
   ),
   "a file name for a task": run(
     { source: { inline: "x", inlinePath: "a.py" } },
-    by("spec.source.inlinePath", /inlinePath is for functions/),
+    by("spec.source.inlinePath", /inlinePath is only valid for functions/),
   ),
   "a function with its file": run({
     source: { inline: "x", inlinePath: "a.py" },
@@ -75,13 +78,16 @@ const runCases: Record<string, RuleCase> = {
   }),
   "an inline function without file name": run(
     { mode: { function: { handler: "a.b" } } },
-    by("spec.source", /a function needs source.inline with source.inlinePath/),
+    by("spec.source", /a function requires either source.inline with source.inlinePath/),
   ),
   "a session in a workspace": run(
     { mode: { session: {} }, workspace: { name: "w" } },
     by("spec.workspace", /a session cannot use a workspace/),
   ),
-  "draining a task": run({ termination: { mode: "Drain" } }, by("spec.termination", /Drain is for sessions/)),
+  "draining a task": run(
+    { termination: { mode: "Drain" } },
+    by("spec.termination", /Drain is only valid for sessions/),
+  ),
   "an unknown way to end": run({ termination: { mode: "Soon" } }, by("spec.termination.mode", /Unsupported value/)),
   "a workspace of another kind": run(
     { workspace: { name: "w", kind: "ConfigMap" } },
@@ -89,7 +95,7 @@ const runCases: Record<string, RuleCase> = {
   ),
   "a variable with two values": run(
     { env: [{ name: "A", value: "1", valueFrom: { secretKeyRef: { name: "s", key: "k" } } }] },
-    by("spec.env[0]", /value and valueFrom exclude each other/),
+    by("spec.env[0]", /value and valueFrom are mutually exclusive/),
   ),
   "a variable from two places": run(
     {
@@ -154,7 +160,7 @@ const runCases: Record<string, RuleCase> = {
   }),
   "a lifetime added later": run({ ttlSecondsAfterFinished: 5 }, undefined, {}),
   "an end asked for later": run({ termination: { mode: "Immediate" } }, undefined, {}),
-  "an end taken back": run({}, by("spec.termination", /cannot be taken back/), { termination: { mode: "Immediate" } }),
+  "an end taken back": run({}, by("spec.termination", /cannot be removed/), { termination: { mode: "Immediate" } }),
   "a message for an end that was asked for": run({ termination: { mode: "Immediate", message: "x" } }, undefined, {
     termination: { mode: "Immediate" },
   }),
@@ -183,15 +189,15 @@ const runtimeCases: Record<string, RuleCase> = {
   ),
   "interpreter and command": runtime(
     { server: { interpreter: "bash", command: ["sh"] } },
-    by("spec.server", /exclude each other/),
+    by("spec.server", /mutually exclusive/),
   ),
   "a store without its member": runtime(
     { artifactStore: { driver: "Filesystem" } },
-    by("spec.artifactStore", /exactly the member that driver names/),
+    by("spec.artifactStore", /and it must match driver/),
   ),
   "a store with another member": runtime(
     { artifactStore: { driver: "S3", filesystem: { volumeClaimName: "c" } } },
-    by("spec.artifactStore", /exactly the member that driver names/),
+    by("spec.artifactStore", /and it must match driver/),
   ),
   "a bucket": runtime({ artifactStore: { driver: "S3", s3: { bucket: "b" } } }),
   "a bucket with a slash": runtime(
@@ -268,7 +274,7 @@ const workflowRunCases: Record<string, RuleCase> = {
   "nothing to run": workflowRun({}, by("spec", /exactly one of workflowRef and jobs/)),
   "inputs for jobs of its own": workflowRun(
     { ...inline, inputs: { a: 1 } },
-    by("spec.inputs", /inputs need workflowRef/),
+    by("spec.inputs", /inputs requires workflowRef/),
   ),
   "another workflow later": workflowRun({ workflowRef: { name: "v" } }, by("spec.workflowRef", immutable), {
     workflowRef: { name: "w" },
@@ -319,7 +325,7 @@ const status = (kind: Kind, from: object | undefined, to: object, refused?: Rule
   ...(from === undefined ? {} : { old: { spec: specOf(kind), status: from } }),
   ...(refused === undefined ? {} : { refused }),
 });
-const illegal = by("status.phase", /phase may only move along the [a-z-]+ statechart/);
+const illegal = by("status.phase", /not allowed by the [a-z-]+ statechart/);
 const assigned = { phase: "Scheduled", assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1 };
 
 /** A few moves of each chart; that rule and chart agree on all of them is shown where the charts are tested. */
@@ -362,30 +368,30 @@ const workflowActionCases: Record<string, RuleCase> = {
   "an action for nobody": action({ action: "Stop", workflowRef: {} }, by("spec.workflowRef.name", /Required value/)),
   "an action in small letters": action(
     { action: "resume" },
-    by("spec.action", /an action begins with a capital letter: Suspend, Resume, Stop, Terminate or Retry/),
+    by("spec.action", /action must begin with a capital letter: Suspend, Resume, Stop, Terminate or Retry/),
   ),
   "an action that is no word": action({ action: "stop it" }, by("spec.action", /should match/)),
   "a Resume of gates with outputs": action({ action: "Resume", resume: { ...gates, outputParameters: { ok: "yes" } } }),
   "outputs for no gate": action(
     { action: "Resume", resume: { outputParameters: { ok: "yes" } } },
-    by("spec.resume", /outputParameters need nodeFieldSelector/),
+    by("spec.resume", /outputParameters requires nodeFieldSelector/),
   ),
   "a Stop with a message for gates": action({ action: "Stop", stop: { ...gates, message: "no" } }),
   "parameters of Stop for a Suspend": action(
     { action: "Suspend", stop: {} },
-    by("spec.stop", /stop needs action Stop/),
+    by("spec.stop", /stop is only valid when action is Stop/),
   ),
   "parameters of Resume for a Stop": action(
     { action: "Stop", resume: {} },
-    by("spec.resume", /resume needs action Resume/),
+    by("spec.resume", /resume is only valid when action is Resume/),
   ),
   "parameters of Retry for a Terminate": action(
     { action: "Terminate", retry: {} },
-    by("spec.retry", /retry needs action Retry/),
+    by("spec.retry", /retry is only valid when action is Retry/),
   ),
   "two blocks of parameters": action(
     { action: "Stop", stop: {}, resume: {} },
-    by("spec.resume", /resume needs action Resume/),
+    by("spec.resume", /resume is only valid when action is Resume/),
   ),
   "an action that becomes another": action({ action: "Terminate" }, by("spec.action", /action cannot be changed/), {
     action: "Stop",

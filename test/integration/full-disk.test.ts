@@ -53,9 +53,7 @@ test.skipIf(!canMount)(
       const big = bashRun("big", `: ${"x".repeat(100_000)}`);
       // The first ones may still find a page that is free.
       const create = () => client.of(runs).create({ ...big, metadata: { namespace, generateName: "big-" } as never });
-      await expect
-        .poll(() => create().then(() => "", String), { timeout: 60_000 })
-        .toContain("the disk of the cluster is full");
+      await expect.poll(() => create().then(() => "", String), { timeout: 60_000 }).toContain("disk is full");
       expect((await client.of(runs).get({ name: "before", namespace })).status?.phase).toBe("Succeeded");
       free();
       await expect

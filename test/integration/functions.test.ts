@@ -78,7 +78,7 @@ test("a handler that cannot be loaded fails the Run and says why", async () => {
 const answers = "def handle(event): return event";
 
 test.each([
-  ["is not called for its idle timeout", { mode: { idleTimeoutSeconds: 1 } }, /nothing was asked of it for 1s/],
+  ["is not called for its idle timeout", { mode: { idleTimeoutSeconds: 1 } }, /no requests were received for 1s/],
   ["lives longer than spec.timeout", { timeout: "2s" }, /longer than 2s/],
 ])(
   "a function that %s ends with phase Timeout",

@@ -140,7 +140,7 @@ test("a function that has ended says so", async () => {
   await cluster.client.of(runs).patch({ name: "over", namespace }, { spec: { termination: { mode: "Immediate" } } });
   await cluster.finished("over");
   const until = async () => (await ask(`${root}/over/call`)).json().message;
-  await expect.poll(until).toMatch("function over takes no calls: it is Cancelled");
+  await expect.poll(until).toMatch("function over is not accepting calls: it is Cancelled");
 }, 60_000);
 
 const tasks = `/v1/namespaces/${namespace}/tasks`;
@@ -169,7 +169,9 @@ test("a task is submitted, waited for and read: outputs, exit code, artifacts", 
     code: 200,
     text: "hi\n",
   });
-  expect((await ask(`${tasks}/${task.name}/artifacts/b`, { method: "GET" })).json().message).toContain("it has a.txt");
+  expect((await ask(`${tasks}/${task.name}/artifacts/b`, { method: "GET" })).json().message).toContain(
+    "available artifacts: a.txt",
+  );
   const failed = (await ask(`${tasks}?wait=60s`, { body: JSON.stringify({ ...hello, ...variables("3") }) })).json();
   expect(failed).toMatchObject({ phase: "Failed", exitCode: 3 });
 });
@@ -198,7 +200,7 @@ test("changes of a task come as events until it has ended; a task that is cancel
 });
 
 test.each([
-  ["no JSON", "{", 400, /no JSON/],
+  ["no JSON", "{", 400, /not JSON/],
   ["no spec", "[]", 400, /spec of a Run/],
   ["a function", '{"runtime":"bash","mode":{"function":{}}}', 400, /only tasks/],
   ["an unknown field", '{"runtime":"bash","nothing":1}', 400, /nothing/],

@@ -59,7 +59,7 @@ test.concurrent("a server of one step is there for the next, may print, and ends
 
 test.concurrent.each([
   ["broken", { run: "echo horse >> $KRUNTIME_ENV" }, /KRUNTIME_ENV.*line 1: "..." is neither/],
-  ["reserved", { run: "echo HOME=/ >> $KRUNTIME_ENV" }, /HOME is set by the platform/],
+  ["reserved", { run: "echo HOME=/ >> $KRUNTIME_ENV" }, /HOME is set by kruntimes/],
   ["link", { run: "ln -s /proc/self/environ $KRUNTIME_ENV" }, /cannot be read/],
   ["nowhere", { run: "true", "working-directory": "absent" }, /absent/],
 ])("what cannot be done fails the job, and says why: %s", async (name, step, why) => {
@@ -82,7 +82,7 @@ test.concurrent("who runs a workflow sees its name and what failed, and can ask 
   expect(out.slice(out.indexOf("With 3")).match(/ExitNonZero/g)).toHaveLength(1);
   expect((await krt("logs", name, "--failed")).out).toBe("bad/s | 3 tests failed\n");
   expect((await krt("logs", name, "--job", "good")).out).toBe("good/s | fine\n");
-  expect((await krt("logs", name, "--job", "god")).err).toMatch(/has no job god.*good/s);
+  expect((await krt("logs", name, "--job", "god")).err).toMatch(/has no job named "god".*good/s);
   for (const words of [[`workflowrun/${name}`], ["wfr", name], ["runs"]])
     expect((await krt("get", ...words)).out).toContain(name);
 });

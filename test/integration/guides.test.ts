@@ -32,7 +32,7 @@ test("whoever reads of shared workspaces is warned: in the guides, by kubectl ex
   for (const place of places) {
     const text = (await readFile(join(root, place), "utf8")).replace(/\s+/g, " ");
     expect(text, place).toMatch(
-      /workspace[^.]* (is no isolation between hostile users|.*trust each other: .*no isolation between hostile users)/,
+      /workspace[^.]* (does not isolate its users|is no isolation between hostile users|.*trust each other: .*no isolation between hostile users)/,
     );
   }
 });

@@ -33,7 +33,7 @@ test("each attempt of an isolated Run has a fresh Pod that nobody gets after it;
 
   // As a scheduler would that knows nothing of it; the real one leaves Runs of a Runtime that is not there alone.
   for (const [name, on, why] of [
-    ["second", alone, "has had its one Run"],
+    ["second", alone, "is single-use"],
     ["shared", among, "is shared"],
   ] as const) {
     const { metadata } = await cluster.create(runs, bashRun(name, "true", { runtime: "none", isolation: "Pod" }));

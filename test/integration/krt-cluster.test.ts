@@ -76,7 +76,7 @@ test("bytes that are no text arrive as they are", async () => {
 test("a Run over its time ends the command with 124, a program that cannot start with 125", async () => {
   const late = await krt("run", "--name", "late", "--timeout", "300ms", "--", "sleep", "30");
   expect(late.code).toBe(124);
-  expect(late.err).toMatch(/krt: Run late ended as Timeout: .*\n {5}Raise the timeout/);
+  expect(late.err).toMatch(/krt: Run late ended as Timeout: .*\n {5}Increase the timeout/);
   const missing = await krt("run", "--name", "missing", "--", "/no/such/program");
   expect(missing.err).toContain("krt: Run missing ended as Failed: ");
   expect([125, 127]).toContain(missing.code);
@@ -105,7 +105,7 @@ test.each(Object.entries(answers))("%s", async (what, { answer, phase, code }) =
   expect((await ended).code).toBe(code);
   expect(asked).toHaveLength(1);
   expect((await cluster.get(runs, name)).status?.phase).toBe(phase);
-  if (phase === "Running") expect((await krt("cancel", name)).out).toBe(`Run ${name} is asked to end\n`);
+  if (phase === "Running") expect((await krt("cancel", name)).out).toBe(`Requested cancellation of Run ${name}\n`);
 });
 
 const endings = {
@@ -188,7 +188,7 @@ test("list filters on the server by phase, Runtime and label, and shows the colu
     /^NAMESPACE .* AGE +ATTEMPT +DURATION +MESSAGE$/,
   );
   expect((await krt("list", "-l", "a=b", "--phase", "failed,timeout")).err).toBe(
-    "There is no Run like that in namespace default.\n",
+    "No matching Runs found in namespace default.\n",
   );
   expect((await krt("list", "-r", "bash", "-l", "a=b", "-o", "name")).out).toBe("run.kruntimes.io/listed\n");
   expect((await krt("list", "-r", "idle", "-o", "name")).out).toBe("");
@@ -200,7 +200,7 @@ test("get shows data that can be applied again, and tells of every name that is 
   const { code, out, err } = await krt("get", "listed", "lisetd", "-o", "yaml");
   expect({ code, err }).toEqual({
     code: 5,
-    err: "krt: there is no Run lisetd in namespace default\n     Did you mean listed?\n",
+    err: 'krt: Run "lisetd" not found in namespace default\n     Did you mean listed?\n',
   });
   const [list] = parseAllDocuments(out).map((document) => document.toJS());
   expect(list).toMatchObject({ kind: "List", items: [{ apiVersion: "kruntimes.io/v1alpha1", kind: "Run" }] });
@@ -210,7 +210,7 @@ test("a name of another kind is told with the commands for that", async () => {
   const spec = { jobs: { a: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } } };
   await cluster.create(workflows, { metadata: { name: "taken", namespace }, spec });
   await cluster.create(workflowRuns, { metadata: { name: "taken-1", namespace }, spec });
-  const here = "     There is a WorkflowRun taken-1: `krt workflow get taken-1` shows it, ";
+  const here = "     taken-1 is a WorkflowRun. Use `krt workflow get taken-1` for its status, ";
   for (const args of [
     ["get", "taken-1"],
     ["logs", "taken-1"],
@@ -219,8 +219,8 @@ test("a name of another kind is told with the commands for that", async () => {
     expect(await krt(...args)).toMatchObject({ code: 5, err: expect.stringContaining(here) });
   }
   expect((await krt("workflow", "watch", "taken")).err).toBe(
-    "krt: there is no WorkflowRun taken in namespace default\n" +
-      "     There is a Workflow taken: `krt workflow list --workflow taken` lists its runs.\n",
+    'krt: WorkflowRun "taken" not found in namespace default\n' +
+      "     taken is a Workflow. Use `krt workflow list --workflow taken` to list its runs.\n",
   );
   await cluster.client.of(workflows).delete({ name: "taken", namespace });
 });
@@ -233,15 +233,15 @@ test("a name may have its kind before it, and a word that is a kind is told as o
   expect((await krt("logs", "run.kruntimes.io/called")).out).toBe("said\n");
   expect(await krt("describe", "runs")).toMatchObject({
     code: 5,
-    err: "krt: there is no Run runs in namespace default\n     `krt list` lists Runs; a name stands without its kind.\n",
+    err: 'krt: Run "runs" not found in namespace default\n     To list Runs, run `krt list`. To select one, give only its name, without the kind.\n',
   });
   expect((await krt("delete", "run/called")).out).toBe("Run called deleted\n");
 });
 
 test("what is there already is told as that", async () => {
   const err =
-    "krt: there is a Run seven in namespace default already\n" +
-    "     Choose another name, or leave it out: then the server makes one up.\n";
+    'krt: Run "seven" already exists in namespace default\n' +
+    "     Choose another name, or omit the name to have one generated.\n";
   expect(await krt("run", "--name", "seven", "--", "true")).toEqual({ code: 5, out: "", err });
 });
 
@@ -249,7 +249,7 @@ test("an action on a WorkflowRun that is not there tells which are", async () =>
   expect(await krt("workflow", "stop", "taken-2")).toEqual({
     code: 5,
     out: "",
-    err: "krt: Stop of taken-2: there is no WorkflowRun taken-2 in namespace default\n     Did you mean taken-1?\n",
+    err: 'krt: Stop of taken-2: WorkflowRun "taken-2" not found in namespace default\n     Did you mean taken-1?\n',
   });
 });
 
@@ -271,7 +271,7 @@ test("wait fails for what fails, is late, is deleted or was never there", async 
   });
   const late = await krt("wait", "waiting", "--timeout", "100ms");
   expect(late.code).toBe(3);
-  expect(late.err).toMatch(/^krt: Run waiting had not ended after 100ms\n/);
+  expect(late.err).toMatch(/^krt: Run waiting did not finish within 100ms\n/);
   const waiting = krt("wait", "waiting");
   await krt("delete", "waiting");
   expect((await waiting).code).not.toBe(0);
@@ -293,7 +293,7 @@ test("logs --since and --since-time leave out what is older", async () => {
   expect((await krt("logs", "talks", "--since", "1h", "--since-time", "2099-01-01T00:00:00Z")).code).toBe(2);
   expect(await krt("logs", "pod/talks")).toMatchObject({
     code: 2,
-    err: "krt: pod/talks names neither a Run nor a WorkflowRun\n     Write NAME or workflowrun/NAME.\n",
+    err: 'krt: "pod/talks" does not refer to a Run or a WorkflowRun\n     Use NAME or workflowrun/NAME.\n',
   });
 });
 
@@ -356,7 +356,7 @@ test("logs of a whole workflow show every attempt of its jobs, also while it is 
   expect(await krt("logs", "wfr/again")).toEqual({ code: 0, out: `${flaky}wait/late | late\n`, err: "" });
   expect((await krt("logs", "wfr/again", "--attempt", "2")).out).toBe(flaky.slice(flaky.indexOf("\n") + 1));
   expect((await krt("delete", "-l", "workflows.kruntimes.io/job=flaky,workflows.kruntimes.io/attempt=1")).code).toBe(0);
-  const gone = "krt: the Runs of flaky (attempt 1) are gone, with what they printed\n";
+  const gone = "krt: the Runs of flaky (attempt 1) were deleted, so their output is not available\n";
   const left = `${flaky.slice(flaky.indexOf("\n") + 1)}wait/late | late\n`;
   expect(await krt("logs", "wfr/again")).toEqual({ code: 0, out: left, err: gone });
 });
@@ -373,15 +373,15 @@ test("workflow run --follow shows what every attempt printed, however short it w
   expect(await run()).toMatchObject({
     code: 2,
     err: expect.stringMatching(
-      /^stdin:\d+:\d+: WorkflowRun short: there is one of that name already\. Choose another name, /,
+      /^stdin:\d+:\d+: WorkflowRun short: an object with this name already exists\. Choose another name, /,
     ),
   });
 });
 
-test("logs of a Run that failed before its program began say that, and why, followed or not", async () => {
+test("logs of a Run that failed before its program started say that, and why, followed or not", async () => {
   const spec = { runtime: "bash", mode: { task: { args: ["no-such-program"] } } };
   await cluster.create(runs, { metadata: { name: "unstarted", namespace }, spec });
-  const told = /^krt: Run unstarted failed before its program began: it ended as Failed: StartFailed: .+\n$/;
+  const told = /^krt: Run unstarted failed before its program started: it ended as Failed: StartFailed: .+\n$/;
   expect(await krt("logs", "-f", "unstarted")).toEqual({ code: 0, out: "", err: expect.stringMatching(told) });
   expect(await krt("logs", "unstarted")).toEqual({ code: 0, out: "", err: expect.stringMatching(told) });
 });
@@ -391,7 +391,7 @@ test("logs of a Run that has not begun tell why they are empty", async () => {
   await cluster.until(runs, "mute", ({ status }) => status?.reason === "RuntimeNotFound");
   const { code, out, err } = await krt("logs", "mute");
   expect({ code, out }).toEqual({ code: 0, out: "" });
-  expect(err).toMatch(/^krt: Run mute has not begun: RuntimeNotFound: .+\n$/);
+  expect(err).toMatch(/^krt: Run mute has not started: RuntimeNotFound: .+\n$/);
   const followed = krt("logs", "-f", "mute");
   await krt("cancel", "mute");
   expect((await followed).code).toBe(0);
@@ -402,7 +402,7 @@ test("delete takes names, or filters, and never everything by accident", async (
   expect((await krt("delete")).code).toBe(2);
   expect((await krt("delete", "talks", "--phase", "Failed")).code).toBe(2);
   expect((await krt("delete", "-l", "a=b")).out).toBe("Run listed deleted\n");
-  expect((await krt("delete", "-l", "a=b")).err).toMatch(/^krt: there is no Run like that/);
+  expect((await krt("delete", "-l", "a=b")).err).toMatch(/^krt: no matching Runs found/);
 });
 
 test("a workflow is run from files, followed with its output, shown, and its artifact downloaded", async () => {
@@ -468,7 +468,7 @@ test("what happens in Workflows that jobs use, and in Actions, is followed, draw
   expect(lines((await krt("logs", "wfr/nested")).out)).toEqual(outputs);
   expect(lines((await krt("logs", "-f", "wfr/nested")).out)).toEqual(outputs);
   expect((await krt("workflow", "retry", "nested")).err).toMatch(
-    /\n {5}Run jobs again that succeeded with krt workflow retry nested --restart-successful --node-field-selector job=JOB\.\n$/,
+    /\n {5}To rerun a job that succeeded, use krt workflow retry nested --restart-successful --node-field-selector job=JOB\.\n$/,
   );
 });
 
@@ -476,7 +476,7 @@ test("workflow run refuses what would wait for a Runtime that is not there, with
   const steps = [{ name: "s", run: "echo ran" }];
   const spec = { jobs: { build: { "runs-on": "bsh", steps }, other: { "runs-on": "bash", steps } } };
   await cluster.create(workflows, { metadata: { name: "waits", namespace }, spec });
-  const want = "krt: job build cannot run: there is no Runtime bsh in namespace default\n     Did you mean bash?\n";
+  const want = 'krt: job build cannot run: Runtime "bsh" not found in namespace default\n     Did you mean bash?\n';
   expect(await krt("workflow", "run", "waits")).toEqual({ code: 5, out: "", err: want });
   const file = (jobs: object) =>
     stringify({ ...workflowRun("waits-too", jobs as WorkflowJobs), ...typeOf(workflowRuns) });
@@ -486,8 +486,8 @@ test("workflow run refuses what would wait for a Runtime that is not there, with
     code: 5,
     out: "",
     err:
-      "krt: job call/build of WorkflowRun waits-too cannot run: there is no Runtime bsh in namespace default\n" +
-      "     job gpu of WorkflowRun waits-too cannot run: there is no Runtime tpu-9000 in namespace default\n" +
+      'krt: job call/build of WorkflowRun waits-too cannot run: Runtime "bsh" not found in namespace default\n' +
+      '     job gpu of WorkflowRun waits-too cannot run: Runtime "tpu-9000" not found in namespace default\n' +
       "     Did you mean bash?\n",
   });
   expect((await krt("workflow", "list", "-o", "name")).out).not.toContain("waits");
@@ -560,37 +560,37 @@ const mistakes: Record<string, { args: string[]; code: number; want: RegExp }> =
   "a Runtime that is not there": {
     args: ["run", "-r", "bsh", "--", "true"],
     code: 5,
-    want: /^krt: there is no Runtime bsh in namespace default\n {5}Did you mean bash\?\n$/,
+    want: /^krt: Runtime "bsh" not found in namespace default\n {5}Did you mean bash\?\n$/,
   },
   "a namespace that is not there": {
     args: ["list", "-n", "defualt"],
     code: 5,
-    want: /^krt: there is no namespace defualt\n {5}Did you mean default\?\n$/,
+    want: /^krt: namespace "defualt" not found\n {5}Did you mean default\?\n$/,
   },
   "a Run into a namespace that is not there": {
     args: ["run", "-n", "nowhere", "--", "true"],
     code: 5,
-    want: /^krt: there is no namespace nowhere\n {5}Create it with kubectl create namespace nowhere/,
+    want: /^krt: namespace "nowhere" not found\n {5}Create it with `kubectl create namespace nowhere/,
   },
   "a context that is not there": {
     args: ["list", "--context", "prod"],
     code: 2,
-    want: /^krt: the kubeconfig has no context prod; it has krt-local\n/,
+    want: /^krt: the kubeconfig has no context prod; available contexts: krt-local\n/,
   },
   "a kubeconfig that is not there": {
     args: ["list", "--kubeconfig", "/no/such/file"],
     code: 2,
-    want: /^krt: there is no kubeconfig \/no\/such\/file\n {5}Check --kubeconfig/,
+    want: /^krt: kubeconfig not found: \/no\/such\/file\n {5}Check --kubeconfig/,
   },
   "a workflow that is not there": {
     args: ["wf", "run", "nope"],
     code: 5,
-    want: /^krt: there is no Workflow nope in namespace default\n/,
+    want: /^krt: Workflow "nope" not found in namespace default\n/,
   },
   "an artifact that is not there": {
     args: ["artifact", "download", "seven", "x"],
     code: 5,
-    want: /^krt: seven has no artifact x\n {5}It has none at all\.\n$/,
+    want: /^krt: seven has no artifact named "x"\n {5}It has no artifacts\.\n$/,
   },
   "a Run that the server refuses": {
     args: ["run", "--name", "Not_Valid", "--", "true"],
@@ -606,10 +606,10 @@ test.each(Object.entries(mistakes))("%s: one clear line, and the next step", asy
 
 test("what comes through standard input is not lost without a word", async () => {
   const { code, err } = await krtHere(cluster.cluster.kubeconfig, ["run", "--", "cat"], withInput("hello\n"));
-  expect([code, err]).toEqual([0, expect.stringContaining("a Run has no standard input")]);
+  expect([code, err]).toEqual([0, expect.stringContaining("standard input is ignored")]);
 });
 
 test("where there is no Runtime at all, the advice is how a local cluster gets one", async () => {
   const { code, err } = await krt("run", "-n", "kube-system", "--", "true");
-  expect([code, err]).toEqual([5, expect.stringContaining("`krt local up --runtimes bash` makes one")]);
+  expect([code, err]).toEqual([5, expect.stringContaining("`krt local up --runtimes bash`")]);
 });

@@ -19,17 +19,17 @@ test("what is stuck is followed to its cause, and all is well when that is mende
     workflowRuns,
     workflowRun("flow", { build: { "runs-on": "bash", steps: [{ name: "a", run: "true" }] } }),
   );
-  const cause = /Runtime bash is not as it should be.*PodsFailing, first \w+ ago: .*"artifacts" not found.*What to do/s;
+  const cause = /Runtime bash is not healthy.*PodsFailing, first seen \w+ ago: .*"artifacts" not found.*What to do/s;
   await expect.poll(async () => (await krt("explain", "wfr/flow")).out).toMatch(cause);
   const { out } = await krt("explain", "run", "stuck");
   expect(out).toMatch(cause);
   expect(out).toMatch(
-    /^Run stuck is Pending \(created \w+ ago\).*Chart run: \[Pending\].*-> Scheduled, by the scheduler/s,
+    /^Run stuck is Pending \(created \w+ ago\).*Statechart run: \[Pending\].*-> Scheduled, by the scheduler/s,
   );
   expect(await krt("doctor")).toMatchObject({
     code: 1,
     out: expect.stringMatching(
-      /BROKEN {2}storage: claim artifacts of Runtime default\/bash does not exist\n +Create it/,
+      /BROKEN {2}storage: PersistentVolumeClaim artifacts of Runtime default\/bash does not exist\n +Create the claim/,
     ),
   });
 

@@ -33,10 +33,10 @@ test("what is not there is told", async () => {
   expect(await local("status")).toEqual({
     code: 1,
     out: "",
-    err: `krt: no local cluster runs on ${directory}\n     \`krt local up\` starts one; --state-dir names another directory.\n`,
+    err: `krt: no local cluster is running in ${directory}\n     Start one with \`krt local up\`, or choose another directory with --state-dir.\n`,
   });
-  expect(await local("down")).toEqual({ code: 0, out: `No cluster runs on ${directory}\n`, err: "" });
-  expect((await local("reset", "--yes")).out).toBe(`There is nothing at ${directory}\n`);
+  expect(await local("down")).toEqual({ code: 0, out: `No cluster is running in ${directory}\n`, err: "" });
+  expect((await local("reset", "--yes")).out).toBe(`Nothing to remove: ${directory} does not exist\n`);
 });
 
 test("up in the background prints the kubeconfig when the cluster can be used, also when it runs already", async () => {
@@ -46,12 +46,12 @@ test("up in the background prints the kubeconfig when the cluster can be used, a
   expect(again).toEqual({
     code: 0,
     out: `${kubeconfig}\n`,
-    err: expect.stringMatching(/^It runs already, as process \d+\.\n$/),
+    err: expect.stringMatching(/^The cluster is already running as process \d+\.\n$/),
   });
   const foreground = await local("up");
   expect(foreground.code).toBe(1);
   expect(foreground.err).toMatch(
-    /^krt: the state directory \S+ is in use by process \d+\n {5}`krt local down` stops it/,
+    /^krt: the state directory \S+ is in use by process \d+\n {5}Stop that cluster with `krt local down`/,
   );
 });
 
@@ -70,19 +70,19 @@ test("a container is killed and comes back; a Pod is killed and replaced", async
     `Container runtime of Pod ${pod} was killed\n`,
   );
   await expect.poll(async () => (await local("pod", "list")).out).toMatch(/ yes +Running +1 +/);
-  expect((await local("pod", "kill", pod)).out).toBe(`Pod ${pod} is gone\n`);
+  expect((await local("pod", "kill", pod)).out).toBe(`Pod ${pod} was killed\n`);
   await expect.poll(podName).not.toBe(pod);
   expect((await here("run", "--", "echo", "again")).out).toBe("again\n");
   const wrong = await local("pod", "kill", "nobody");
   expect(wrong).toMatchObject({
     code: 5,
-    err: expect.stringMatching(/^krt: there is no Pod nobody\n {5}There are runtime-bash-/),
+    err: expect.stringMatching(/^krt: Pod "nobody" not found\n {5}Available Pods: runtime-bash-/),
   });
-  expect((await local("pod", "kill", "x", "-c", "agent")).err).toContain("They have runtime and runtimed.");
+  expect((await local("pod", "kill", "x", "-c", "agent")).err).toContain("Valid containers: runtime, runtimed.");
 });
 
 test("down leaves nothing running; the next up knows what was", async () => {
-  expect(await local("down")).toEqual({ code: 0, out: `Stopped the cluster on ${directory}\n`, err: "" });
+  expect(await local("down")).toEqual({ code: 0, out: `Stopped the cluster in ${directory}\n`, err: "" });
   expect(await processesBelow(directory)).toEqual([]);
   const before = await readFile(kubeconfig, "utf8");
   expect((await local("up", "-d")).code).toBe(0);
@@ -97,6 +97,6 @@ test("reset asks, and forgets everything; it leaves foreign directories alone", 
   expect(await processesBelow(directory)).toEqual([]);
   const foreign = await krtHere(kubeconfig, ["local", "reset", "--yes", "--state-dir", "examples"]);
   expect(foreign.code).toBe(2);
-  expect(foreign.err).toMatch(/is not the directory of a local cluster\n/);
+  expect(foreign.err).toMatch(/is not the state directory of a local cluster\n/);
   expect(existsSync("examples/README.md")).toBe(true);
 });

@@ -68,25 +68,25 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
     args: ["list"],
     answer: unauthorized,
     code: 5,
-    want: "krt: the cluster at URL does not accept your login (401 Unauthorized)\n     The token or certificate of the kubeconfig has expired or is another cluster's: log in again.\n",
+    want: "krt: the cluster at URL rejected your credentials (401 Unauthorized)\n     The token or certificate in your kubeconfig has expired or belongs to another cluster. Log in again.\n",
   },
   "a login that has expired, with several names, is told once": {
     args: ["cancel", "a"],
     answer: unauthorized,
     code: 5,
-    want: "krt: the cluster at URL does not accept your login (401 Unauthorized)\n     The token or certificate of the kubeconfig has expired or is another cluster's: log in again.\n",
+    want: "krt: the cluster at URL rejected your credentials (401 Unauthorized)\n     The token or certificate in your kubeconfig has expired or belongs to another cluster. Log in again.\n",
   },
   "a verb that is forbidden": {
     args: ["list"],
     answer: forbidden("list", "runs"),
     code: 5,
-    want: "krt: you may not list runs in namespace team (403 Forbidden)\n     Ask its administrator for a role; `kubectl auth can-i list runs.kruntimes.io -n team` tells when you have it.\n",
+    want: "krt: you do not have permission to list runs in namespace team (403 Forbidden)\n     Ask a cluster administrator for this permission. To check your access, run `kubectl auth can-i list runs.kruntimes.io -n team`.\n",
   },
   "a Run that may not be created": {
     args: ["run", "--", "true"],
     answer: forbidden("create", "runs"),
     code: 5,
-    want: "krt: you may not create runs in namespace team (403 Forbidden)\n     Ask its administrator for a role; `kubectl auth can-i create runs.kruntimes.io -n team` tells when you have it.\n",
+    want: "krt: you do not have permission to create runs in namespace team (403 Forbidden)\n     Ask a cluster administrator for this permission. To check your access, run `kubectl auth can-i create runs.kruntimes.io -n team`.\n",
   },
   "a workspace that may not be used": {
     args: ["run", "--", "true"],
@@ -100,7 +100,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       },
     },
     code: 5,
-    want: "krt: you may not run in workspace reports of namespace team (403 Forbidden)\n     Ask its administrator for the right to use it; `kubectl auth can-i use persistentworkspaces.kruntimes.io/reports --subresource=use -n team` tells when you have it.\n",
+    want: "krt: you do not have permission to use workspace reports in namespace team (403 Forbidden)\n     Ask a cluster administrator for permission to use the workspace. To check your access, run `kubectl auth can-i use persistentworkspaces.kruntimes.io/reports --subresource=use -n team`.\n",
   },
   "logs that may not be read": {
     args: ["logs", "hello"],
@@ -112,7 +112,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       },
     },
     code: 5,
-    want: "krt: you may not get runs/log in namespace team (403 Forbidden)\n     Ask its administrator for a role; `kubectl auth can-i get runs.logs.kruntimes.io/hello --subresource=log -n team` tells when you have it.\n",
+    want: "krt: you do not have permission to get runs/log in namespace team (403 Forbidden)\n     Ask a cluster administrator for this permission. To check your access, run `kubectl auth can-i get runs.logs.kruntimes.io/hello --subresource=log -n team`.\n",
   },
   "a log while no replica of its service works": {
     args: ["logs", "hello"],
@@ -121,7 +121,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       status: "error trying to reach service: dial tcp 10.96.4.7:443: connect: connection refused\n",
     },
     code: 4,
-    want: "krt: the log service of the cluster does not answer: GET /apis/logs.kruntimes.io/v1alpha1/namespaces/team/runs/hello/log: 503 ServiceUnavailable: error trying to reach service: dial tcp 10.96.4.7:443: connect: connection refused\n     `kubectl get apiservice v1alpha1.logs.kruntimes.io` tells why; its Pods are those of `kubectl get pods -A -l app.kubernetes.io/component=run-extension-api`.\n",
+    want: "krt: the cluster's log service is unavailable: GET /apis/logs.kruntimes.io/v1alpha1/namespaces/team/runs/hello/log: 503 ServiceUnavailable: error trying to reach service: dial tcp 10.96.4.7:443: connect: connection refused\n     To find the cause, run `kubectl get apiservice v1alpha1.logs.kruntimes.io`. To list the service's Pods, run `kubectl get pods -A -l app.kubernetes.io/component=run-extension-api`.\n",
   },
   "a log that the node does not hand out": {
     args: ["logs", "-f", "hello"],
@@ -137,7 +137,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       },
     },
     code: 4,
-    want: "krt: the log of Run hello cannot be read now: the node of Pod bash-1 does not hand it out: dial tcp 10.0.0.7:10250: connect: no route to host\n     `kubectl get pod bash-1 -n team -o wide` and `kubectl get nodes` tell whether they are there; the log is there again when they are.\n",
+    want: "krt: cannot read the log of Run hello from the node of Pod bash-1: dial tcp 10.0.0.7:10250: connect: no route to host\n     Check the Pod and its node with `kubectl get pod bash-1 -n team -o wide` and `kubectl get nodes`. You can read the log again when both are available.\n",
   },
   "a log that went with its Pod": {
     args: ["logs", "hello"],
@@ -146,7 +146,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       status: statusOf(new PodGoneError("bash-1")),
     },
     code: 5,
-    want: "krt: the log of Run hello is gone with its Pod bash-1: nothing brings it back\n     `krt describe hello -n team` tells how the Run ended. What has to outlive a Pod belongs into an artifact.\n",
+    want: "krt: the log of Run hello was deleted with Pod bash-1 and cannot be recovered\n     To see how the Run ended, use `krt describe hello -n team`. To keep output after a Pod is deleted, save it as an artifact.\n",
   },
   "a log whose next records are removed": {
     args: ["logs", "hello"],
@@ -155,7 +155,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       status: { reason: "Expired", message: "the log of Pod bash-1 does not go back to the cursor any more" },
     },
     code: 5,
-    want: "krt: the node has removed what comes next in the log of Run hello\n     `krt logs hello -n team` shows what is left, and how many records are missing.\n",
+    want: "krt: the node has already deleted the next part of the log of Run hello\n     To see the remaining log and the number of missing records, run `krt logs hello -n team`.\n",
   },
   "a log with too many readers": {
     args: ["logs", "hello"],
@@ -164,7 +164,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       status: { reason: "TooManyRequests", message: "64 log snapshots are open already; try again in a moment" },
     },
     code: 4,
-    want: "krt: the log service has as many readers as it takes: 64 log snapshots are open already; try again in a moment\n     Try again in a moment; more replicas (runExtensionAPI.replicas of the chart) take more readers.\n",
+    want: "krt: the log service has reached its limit of concurrent readers: 64 log snapshots are open already; try again in a moment\n     Try again in a moment. To allow more readers, increase the Helm value runExtensionAPI.replicas.\n",
   },
   "a log in a cluster without the log API": {
     args: ["logs", "hello"],
@@ -173,7 +173,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       status: { reason: "NotFound", message: "the server could not find the requested resource", details: {} },
     },
     code: 5,
-    want: "krt: the cluster has no log API\n     Is kruntimes installed there, with runExtensionAPI.enabled=true? `kubectl get apiservice v1alpha1.logs.kruntimes.io` tells; --context chooses another cluster.\n",
+    want: "krt: the cluster has no log API\n     Check that kruntimes is installed with runExtensionAPI.enabled=true (`kubectl get apiservice v1alpha1.logs.kruntimes.io`), or select another cluster with --context.\n",
   },
   "a log of a Run that is deleted": {
     args: ["logs", "hello"],
@@ -182,7 +182,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       status: { reason: "NotFound", message: "Run hello was deleted", details: causes({ RunDeleted: "hello" }) },
     },
     code: 5,
-    want: "krt: Run hello was deleted\n     What is deleted has no log.\n",
+    want: "krt: Run hello was deleted\n     The log of a deleted Run is not available.\n",
   },
   "a cluster without kruntimes": {
     args: ["list"],
@@ -191,13 +191,13 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       status: { reason: "NotFound", message: "the server could not find the requested resource", details: {} },
     },
     code: 5,
-    want: "krt: the cluster at URL does not know the kinds of kruntimes\n     Is kruntimes installed there? --context chooses another cluster.\n",
+    want: "krt: the cluster at URL does not have the kruntimes resource types\n     Check that kruntimes is installed on the cluster, or select another cluster with --context.\n",
   },
   "a cluster that fails": {
     args: ["get", "hello"],
     answer: { code: 500, status: { reason: "InternalError", message: "etcd is away" } },
     code: 4,
-    want: "krt: the cluster answered 500: etcd is away\n",
+    want: "krt: the cluster returned error 500: etcd is away\n",
   },
 };
 
@@ -214,8 +214,8 @@ test("a cluster that is not there", async () => {
   const { code, out, err } = await krtHere(await kubeconfig("http://127.0.0.1:1"), ["list"]);
   expect({ code, out }).toEqual({ code: 4, out: "" });
   expect(err).toBe(
-    "krt: the cluster at http://127.0.0.1:1 cannot be reached: nothing listens there\n" +
-      "     Is it running? `krt local up` starts one on this machine, --context chooses another one.\n",
+    "krt: cannot connect to the cluster at http://127.0.0.1:1: connection refused\n" +
+      "     Check that the cluster is running, select another cluster with --context, or start a local cluster with `krt local up`.\n",
   );
 });
 

@@ -60,7 +60,7 @@ test("a session takes commands and files, and is listed until it is closed", asy
   expect(await readFile(join(directory, "back/deep/file"), "utf8")).toBe("content");
   expect(await krt(["cp", "lab:none", directory])).toMatchObject({
     code: 2,
-    err: expect.stringContaining("no file none"),
+    err: expect.stringContaining('file "none" not found'),
   });
 
   expect((await krt(["list"])).out).toMatch(/^lab +Ready +bash /m);
@@ -115,7 +115,7 @@ test("a copy keeps the mode of a single file, names what it leaves out, and what
   expect((await stat(`${directory}/new/tool`)).mode & 0o100).toBe(0o100);
   expect(await krt(["cp", "copies:d", directory])).toMatchObject({
     code: 0,
-    err: expect.stringContaining("d/link is left out"),
+    err: expect.stringMatching(/skipped \S*d\/link: /),
   });
   await symlink("nowhere", `${directory}/d/broken`);
   expect(await krt(["cp", `${directory}/d`, "copies:up"])).toMatchObject({
@@ -131,7 +131,7 @@ test("a copy keeps the mode of a single file, names what it leaves out, and what
 const oddEntries = String.raw`mkdir odd; cd odd; mkfifo pipe; ln -s nowhere dangling; ln -s loop loop; ln -s .. parent
   for name in 'a\tb' 'c\nd' 'e\377' '~' ${"n".repeat(255)} z; do echo content > "./$(printf "$name")"; done`;
 const copiedNames = ["a\tb", "c\nd", "n".repeat(255), "z", "~"];
-const leftOut = (err: string): string[] => [...err.matchAll(/odd\/(.*) is left out/g)].map(([, name = ""]) => name);
+const leftOut = (err: string): string[] => [...err.matchAll(/skipped .*?odd\/(.*?): /g)].map(([, name = ""]) => name);
 
 test("a copy in either direction names the entries that it cannot copy, and continues", async () => {
   await open("odd");
@@ -162,7 +162,7 @@ test("a copy follows a link that you name, but a directory from a session cannot
   execFileSync("sh", ["-ec", "mkdir l; echo old > kept; ln -s ../kept l/a"], { cwd: directory });
   expect(await krt(["cp", "links:l", directory])).toMatchObject({
     code: 1,
-    err: expect.stringContaining("l/a is left out"),
+    err: expect.stringMatching(/skipped \S*l\/a: /),
   });
   const contents = () => Promise.all(["kept", "l/b"].map((name) => readFile(join(directory, name), "utf8")));
   expect(await contents()).toEqual(["old\n", "new\n"]);

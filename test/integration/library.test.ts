@@ -61,7 +61,9 @@ test("a Run is created, followed, waited for, and leaves outputs and artifacts",
   expect(await readFile(to, "utf8")).toBe("data\n");
   await expect(run.download("report.txt", { to })).rejects.toThrow(to);
   expect(await run.download("report.txt", { to, overwrite: true })).toBe(to);
-  await expect(run.download("other", { to })).rejects.toThrow("whole has no artifact other; it has report.txt");
+  await expect(run.download("other", { to })).rejects.toThrow(
+    'whole has no artifact named "other"; available artifacts: report.txt',
+  );
   // Another program finds it again by its name.
   expect((await cluster.run("whole").wait()).status.phase).toBe("Succeeded");
 });

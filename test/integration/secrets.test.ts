@@ -89,7 +89,7 @@ test("neither status nor Events repeat a value, whatever the program does with i
   expect(run.status?.message).toContain("cannot log in with ***");
   const { run: handed } = await outcome("handed", { env }, 'echo "token=$PASSWORD" >> "$KRUNTIME_OUTPUTS"');
   expect(handed.status).toMatchObject({ phase: "Failed", reason: "OutputsInvalid" });
-  expect(handed.status?.message).toContain('output "token" holds the value of a Secret');
+  expect(handed.status?.message).toContain('output "token" contains the value of a Secret');
   const { items } = await cluster.client.of(runs).list({ namespace });
   const told = await cluster.client.of(events).list({ namespace });
   expect(items.length).toBeGreaterThan(2);
@@ -105,12 +105,12 @@ const slips: Record<string, { script: string; reason: string; says: string }> = 
   "as a delimiter that never comes": {
     script: 'echo "x<<$LONG" >> "$KRUNTIME_OUTPUTS"',
     reason: "OutputsInvalid",
-    says: 'no later line is exactly "***"',
+    says: 'the closing delimiter "***" was not found',
   },
   "as a line of a key in an output": {
     script: 'echo "x=$(echo "$KEY" | sed -n 3p)" >> "$KRUNTIME_OUTPUTS"',
     reason: "OutputsInvalid",
-    says: 'output "x" holds the value of a Secret',
+    says: 'output "x" contains the value of a Secret',
   },
   "as a link in place of an artifact": {
     script: 'ln -s /nowhere "$KRUNTIME_ARTIFACTS_DIR/$LONG"',
@@ -120,7 +120,7 @@ const slips: Record<string, { script: string; reason: string; says: string }> = 
   "as the name of an artifact": {
     script: 'touch "$KRUNTIME_ARTIFACTS_DIR/log-$LONG.txt"',
     reason: "ArtifactInvalid",
-    says: "the name of an artifact holds the value of a Secret",
+    says: "an artifact name contains the value of a Secret",
   },
   "as a name within an artifact": {
     script: 'mkdir "$KRUNTIME_ARTIFACTS_DIR/logs"; mkfifo "$KRUNTIME_ARTIFACTS_DIR/logs/$LONG"',
@@ -155,14 +155,17 @@ test("a Run that fails before its program begins keeps its Secrets to itself, to
 const missing: Record<string, { env: EnvVar; says: string }> = {
   "a Secret that does not exist": {
     env: fromSecret("V", "later", "key"),
-    says: "there is no Secret later with a key key; create it",
+    says: "Secret later with key key was not found; create it",
   },
   "a key that does not exist": { env: fromSecret("V", "db", "port"), says: "Secret db has no key port; add it" },
   "a ConfigMap that does not exist": {
     env: fromConfigMap("V", "none", "key"),
-    says: "there is no ConfigMap none with a key key",
+    says: "ConfigMap none with key key was not found",
   },
-  "binary data": { env: fromConfigMap("V", "settings", "raw"), says: "it holds a zero byte; store it as base64 text" },
+  "binary data": {
+    env: fromConfigMap("V", "settings", "raw"),
+    says: "it contains a NUL byte; store it as base64 text",
+  },
 };
 
 test.each(Object.entries(missing))("%s fails the Run at once, with what to do", async (what, { env, says }) => {
@@ -187,7 +190,7 @@ test("a Run that was there before its Runtime is told by the agent", async () =>
   await cluster.create(runtimes, bashRuntime({}, "later"));
   const { status } = await cluster.finished("early");
   expect(status).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable" });
-  expect(status?.message).toContain("Secret other is not for Runs of Runtime later; add it to spec.secrets");
+  expect(status?.message).toContain("Secret other is not available to Runs of Runtime later; add it to spec.secrets");
 });
 
 test("a Run that comes with the change of its Runtime waits for a Pod that has what was added", async () => {
@@ -267,5 +270,5 @@ test("a wrong password fails with git's own words", async () => {
 test("credentials that are none for this kind of repository are named", async () => {
   const { run } = await outcome("unfit", source({ credentialsSecretName: "later" }));
   expect(run.status).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable" });
-  expect(run.status?.message).toContain("there is no Secret later with a key token");
+  expect(run.status?.message).toContain("Secret later is missing or has no key token");
 });

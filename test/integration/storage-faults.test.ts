@@ -119,7 +119,7 @@ test("nobody waits for a store that hangs: neither a Run that is not wanted any 
   expect(await world.untilOver("unwanted")).toMatchObject({ phase: "Cancelled" });
   const late = await world.untilOver("late");
   expect(late).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable" });
-  expect(late.message).toContain("the artifact store does not answer");
+  expect(late.message).toContain("the artifact store is not responding");
   await world.assign("beside");
   expect(await world.untilOver("beside")).toMatchObject({ phase: "Succeeded" });
   // What the store says much later changes nothing of what has ended.

@@ -55,7 +55,7 @@ test("a volume that a local cluster has not is named, and the Runtime recovers w
   await cluster.create(runtimes, withWorkspace("remote", { nfs: { server: "nfs.example.com", path: "/runs" } }));
   const told = await cluster.until(runtimes, "remote", (one) => degraded(one)?.status === "True");
   expect(degraded(told)?.message).toContain(
-    'UnsupportedVolume: volume "workspace": a local cluster has emptyDir and persistentVolumeClaim, not nfs',
+    'UnsupportedVolume: volume "workspace": the local cluster does not support nfs',
   );
   await cluster.client
     .of(runtimes)

@@ -121,22 +121,22 @@ test("explain describes an action down to the parameters", async () => {
   for (const field of ["action\t<string> -required-", "resume\t<Object>", "retry\t<Object>", "stop\t<Object>"]) {
     expect(action).toContain(field);
   }
-  expect(await kubectl("explain workflowactions.spec.resume.outputParameters")).toContain("Values for the gate.");
-  expect(await kubectl("explain wfa.status.completionTime")).toContain("When it ended.");
+  expect(await kubectl("explain workflowactions.spec.resume.outputParameters")).toContain("outputs of the gate");
+  expect(await kubectl("explain wfa.status.completionTime")).toContain("applied or rejected");
 });
 
 const refusals: Record<string, { spec: string; says: string }> = {
   "parameters of two actions": {
     spec: "action: Stop\n  stop: {message: x}\n  resume: {nodeFieldSelector: type=Gate}",
-    says: 'spec.resume: Invalid value: "object": resume needs action Resume',
+    says: 'spec.resume: Invalid value: "object": resume is only valid when action is Resume',
   },
   "parameters of another action": {
     spec: "action: Suspend\n  stop: {message: x}",
-    says: 'spec.stop: Invalid value: "object": stop needs action Stop',
+    says: 'spec.stop: Invalid value: "object": stop is only valid when action is Stop',
   },
   "values for a gate without a selector": {
     spec: "action: Resume\n  resume: {outputParameters: {who: me}}",
-    says: 'spec.resume: Invalid value: "object": outputParameters need nodeFieldSelector',
+    says: 'spec.resume: Invalid value: "object": outputParameters requires nodeFieldSelector',
   },
   "an action that is no word": { spec: "action: stop it", says: "spec.action" },
   "no action": { spec: "{}", says: "spec.action: Required value" },

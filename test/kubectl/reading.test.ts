@@ -203,5 +203,7 @@ test("what the local cluster does not have is refused clearly", async () => {
   expect(await cluster.refused("top pods")).toContain("Metrics API not available");
   expect(await cluster.refused("get nodes")).toContain(`doesn't have a resource type "nodes"`);
   const [, pod] = table(await kubectl("get pods"));
-  expect(await cluster.refused(`exec ${pod?.[0]} -c runtime -- true`)).toMatch(/exec takes no upgrade/);
+  expect(await cluster.refused(`exec ${pod?.[0]} -c runtime -- true`)).toMatch(
+    /exec does not support connection upgrades/,
+  );
 });

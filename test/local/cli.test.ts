@@ -129,7 +129,7 @@ test.each(Object.entries(signals))("%s ends everything, and the command with 130
   expect(await process.leftovers()).toEqual(nothing);
   await process.cleanUp();
   expect({ code, err }).toEqual({ code: 130, err: "" });
-  expect(out).toContain("Interrupted: ending everything; another Ctrl-C leaves at once\n");
+  expect(out).toContain("Interrupted. Stopping all runs. Press Ctrl-C again to exit without waiting.\n");
   expect(out).toMatch(/\n● forever {2}Running {2}.*\n$/);
 });
 
@@ -164,7 +164,7 @@ test("a reader that goes away ends it, and everything", async () => {
 
 test("what waits for long is named, with what it waits for", async () => {
   const process = await Krt.start(["local", "run", "idle.yaml"], { cwd: directory });
-  await process.until("waiting waits: NoReadyPods: Runtime bash has no ready Pod. ");
+  await process.until("waiting is waiting: NoReadyPods: Runtime bash has no ready Pod. ");
   process.child.kill("SIGINT");
   expect((await process.ended).code).toBe(130);
   await process.cleanUp();
@@ -173,14 +173,14 @@ test("what waits for long is named, with what it waits for", async () => {
 test("what is not over in time is named", async () => {
   const { code, err, left } = await local("idle.yaml", "--timeout", "1s");
   expect({ code, left }).toEqual({ code: 3, left: nothing });
-  expect(err).toMatch(/^krt: not everything was over after 1s\n {5}waiting \(.+\)\n {5}Raise --timeout/);
+  expect(err).toMatch(/^krt: some runs did not finish within 1s\n {5}waiting \(.+\)\n {5}.*increase --timeout/);
 });
 
 test("with --keep the directory stays, and artifacts and workspaces are where it says", async () => {
   const process = await Krt.start(["local", "run", "examples/data-sharing", "--keep", "-n", "own"]);
   const { code, out } = await process.ended;
   expect(code).toBe(0);
-  const [, kept = ""] = /^Kept (\S+); remove it/m.exec(out) ?? [];
+  const [, kept = ""] = /^Kept (\S+)\. Delete it/m.exec(out) ?? [];
   expect(dirname(kept)).toBe(process.temporary);
   const [, artifact = ""] = /^ {2}artifact dist\.tgz: (.+)$/m.exec(out) ?? [];
   const [, digest] = /dist\.tgz {2}\d+ B {2}sha256:([0-9a-f]{64})/.exec(out) ?? [];

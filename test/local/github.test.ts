@@ -145,8 +145,8 @@ test("secrets come from variables and from a file as Windows saves it, and are m
 });
 
 test.each([
-  ["NOT_THERE", "--secret NOT_THERE: there is no such variable"],
-  ["TOKEN=horse", "the name of a secret has letters"],
+  ["NOT_THERE", "--secret NOT_THERE: this environment variable is not set"],
+  ["TOKEN=horse", "a secret name can contain only letters"],
 ])("--secret %s is refused", async (name, said) => {
   const { code, err } = await runOwn("\n    steps: [{run: exit}]", ["--secret", name]);
   expect([code, err.includes(said), err.includes("horse")], err).toEqual([2, true, false]);

@@ -41,7 +41,7 @@ const put = (...given: Parameters<typeof options>) =>
 test("its refusals are understood", async () => {
   await expect(put("missing")).rejects.toThrow("bucket missing does not exist");
   await expect(put(bucket, { ...keys, AWS_SECRET_ACCESS_KEY: "wrong" })).rejects.toThrow(
-    "does not know the credentials",
+    "does not recognize the credentials",
   );
 });
 

@@ -15,7 +15,7 @@ const owned = (by: object | undefined, rest: object = {}, name = "runtime-bash")
 });
 
 const ofWorkflow = owned(owner("WorkflowRun"));
-const notYours = [expect.stringMatching(/^ann may not make an object that a WorkflowRun controls/)];
+const notYours = [expect.stringMatching(/^ann may not set a WorkflowRun as the controller/)];
 
 const children: Record<string, { write: Omit<Write, "resource">; refused: unknown[] }> = {
   "a Run in the place of a step": { write: { username: "ann", object: ofWorkflow }, refused: notYours },
@@ -148,7 +148,9 @@ test("an agent writes the Lease of its Runtime and no other", () => {
     refusals("leases-agents", { resource: "leases", username, object: { metadata: { name } } });
   expect(write("runtime-bash-sweep")).toEqual([]);
   expect(write("own-pod")).toEqual([]);
-  expect(write("leader")).toEqual(["an agent may write only the Lease of its Runtime and that of its Pod, not leader"]);
+  expect(write("leader")).toEqual([
+    "an agent may only write the Lease of its Runtime and the Lease of its Pod, not leader",
+  ]);
 });
 
 const annotated = (annotations?: object) => ({

@@ -113,7 +113,7 @@ test("a refused move says who, from where, to where", () => {
 
 const claim = { object: run("Running"), oldObject: run("Scheduled") };
 const onlyOwn =
-  "only the agent of the Pod that a Run is assigned to may write its status, with the token of that very Pod; this one is assigned to Pod p";
+  "only the agent of the assigned Pod may write the status of a Run, using the token of that Pod; this Run is assigned to Pod p";
 
 const fence: Record<string, { request: Omit<Request, "username">; refused: string[] }> = {
   "the agent of the Pod claims": { request: { ...claim, pod: own }, refused: [] },
@@ -133,11 +133,11 @@ const fence: Record<string, { request: Omit<Request, "username">; refused: strin
   },
   "an agent cannot hand on to another Pod": {
     request: { object: run("Running", { ...assigned, assignedPod: "q" }), oldObject: run("Scheduled"), pod: own },
-    refused: ["an agent may give an assignment back, but not change it"],
+    refused: ["an agent may clear the assignment of a Run, but may not change it"],
   },
   "an agent cannot raise the epoch": {
     request: { object: run("Running", { ...assigned, assignmentEpoch: 2 }), oldObject: run("Scheduled"), pod: own },
-    refused: ["an agent may give an assignment back, but not change it"],
+    refused: ["an agent may clear the assignment of a Run, but may not change it"],
   },
   "somebody with the right to override does anything": { request: { ...claim, override: true }, refused: [] },
 };
@@ -174,7 +174,7 @@ const before = workspace({
 const after = workspace({ deletionTimestamp: deleted, finalizers: ["a", "b"], labels: { x: "y" } });
 const onlyFinalizer = `an agent may only remove the finalizer ${workspaceFinalizer}`;
 const onlyBound =
-  "only the agent of the Pod that a workspace is bound to may change it, and only when it is being deleted; this one is bound to Pod p";
+  "an agent may only change a workspace that is bound to its Pod and is being deleted; this workspace is bound to Pod p";
 const edit = (metadata: object, change: object = {}) =>
   workspace({ deletionTimestamp: deleted, finalizers: ["a", "b"], labels: { x: "y" }, ...metadata }, change);
 

@@ -108,7 +108,7 @@ test("the run-extension-api may do what its code asks for, and nothing else", as
     signal,
   });
   const wanted = { namespace, runtime: "r", runUid: "u", pod: "gone", from: 1, to: 1, endedMs: 0 };
-  await expect(keptLogs({ ...deps, link }).open(wanted, signal)).rejects.toThrow("has not told its address");
+  await expect(keptLogs({ ...deps, link }).open(wanted, signal)).rejects.toThrow("has not published its address");
   const session = { namespace, name: "a" };
   await expect(requireCreate(deps.client.transport)({ user: "ann", groups: [] }, session)).rejects.toThrow("check");
   await warn(deps, asked);
@@ -123,7 +123,7 @@ test("the gateway may do what its code asks for, and nothing else: all else it d
   const stopping = new AbortController();
   const places = new FunctionPlaces(deps);
   await places.start(stopping.signal);
-  await expect(places.find(namespace, "a")).rejects.toThrow("there is no function a");
+  await expect(places.find(namespace, "a")).rejects.toThrow('function "a" not found');
   const { transport } = deps.client;
   const access = new AccessControl({ transport, clock, authenticate: tokenReviews(transport) });
   await access.user("Bearer x").catch(() => {}); // the answers are none

@@ -117,7 +117,7 @@ test("a run that succeeded needs restartSuccessful and a selector", async () => 
     expect(await world.ask("ci", "Retry", { retry })).toMatchObject({ reason: "NothingToRetry" });
   }
   await expect(world.ask("ci", "Retry", { retry: { restartSuccessful: true } })).rejects.toThrow(
-    "restartSuccessful needs nodeFieldSelector",
+    "restartSuccessful requires nodeFieldSelector",
   );
   const absent = { restartSuccessful: true, nodeFieldSelector: "job=c" };
   expect(await world.ask("ci", "Retry", { retry: absent })).toMatchObject({

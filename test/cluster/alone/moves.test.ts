@@ -224,9 +224,9 @@ test("an agent takes the cleanup finalizer from a workspace of its own Pod, and 
   const without = { metadata: { finalizers: ["example.com/other"] } };
   const refusal = (text: string) => ({ code: 403, message: expect.stringContaining(text) });
 
-  await expect(agent.patch(ref, without)).rejects.toMatchObject(refusal("only when it is being deleted"));
+  await expect(agent.patch(ref, without)).rejects.toMatchObject(refusal("is being deleted"));
   await admin.of(persistentWorkspaces).delete(ref);
-  await expect(other.patch(ref, without)).rejects.toMatchObject(refusal("only the agent of the Pod"));
+  await expect(other.patch(ref, without)).rejects.toMatchObject(refusal("that is bound to its Pod"));
   await expect(agent.patch(ref, { metadata: { finalizers: [] } })).rejects.toMatchObject(
     refusal("may only remove the finalizer"),
   );

@@ -56,9 +56,7 @@ test("the kinds of an older release get the kind, the field and the rule that th
   await expect.poll(async () => (await explain("runs.spec.priority")).code, { timeout: 30_000, interval: 500 }).toBe(0);
   expect((await client.of(runs).get(before.metadata)).status).toEqual(ended.status);
   const illegal = { ...ended, status: { ...ended.status, phase: "Running" } } as typeof ended;
-  await expect(client.of(runs).update(illegal, "status")).rejects.toThrow(
-    /phase may only move along the run statechart/,
-  );
+  await expect(client.of(runs).update(illegal, "status")).rejects.toThrow(/not allowed by the run statechart/);
   const after = await client.of(runs).create(bashRun(namespace.name, "after", "true", { priority: 5 }));
   expect((await finished(client, after)).status?.phase).toBe("Succeeded");
   expect((await podsOf(client, namespace.name, "bash")).map(({ metadata }) => metadata.uid)).toEqual(warm);

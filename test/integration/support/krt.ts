@@ -126,7 +126,7 @@ export async function workDirectory(): Promise<string> {
 /** Output without what differs from run to run: generated names, durations, digests, sizes of archives, and whether the Pods were ready at once. */
 export function steady(text: string): string {
   return text
-    .replace(/^\S+ waits: .*\n/gm, "")
+    .replace(/^\S+ is waiting: .*\n/gm, "")
     .replace(/-[bcdfghjklmnpqrstvwxz2456789]{5}\b/g, "-xxxxx")
     .replace(/\b\d+(\.\d+)?(ms|s)\b/g, "1s")
     .replace(/ \d+ B {2}sha256:[0-9a-f]{64}/g, " 1 B  sha256:x")

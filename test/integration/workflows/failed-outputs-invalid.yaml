@@ -15,5 +15,5 @@ expect:
           phase: Failed
           reason: ExitNonZero
           exitCode: 3
-          message: 'exit code 3; its outputs are not recorded: outputs line 1: "no output" is neither KEY=VALUE nor KEY<<DELIMITER'
+          message: 'exit code 3; its outputs were not recorded: outputs line 1: "no output" is neither KEY=VALUE nor KEY<<DELIMITER'
         two: Succeeded
