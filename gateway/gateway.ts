@@ -6,7 +6,7 @@ import type { KeyPair } from "#process/http-server.ts";
 import { AccessControl, type Authenticate } from "./access/access.ts";
 import { credentialsOf } from "./access/credentials.ts";
 import { AgentPools } from "./functions/agent-pools.ts";
-import { FunctionPlaces } from "./functions/endpoints.ts";
+import { FunctionEndpoints } from "./functions/endpoints.ts";
 import { addFunctionRoutes } from "./functions/routes.ts";
 import type { GatewayLimits } from "./limits.ts";
 import { openApi } from "./openapi.ts";
@@ -37,7 +37,7 @@ export interface GatewayOptions {
 export async function startGateway(options: GatewayOptions): Promise<GatewayServer> {
   const { client, clock, random, authenticate, link, sessionsRequireCreate = false } = options;
   const ending = new AbortController();
-  const places = new FunctionPlaces(options);
+  const places = new FunctionEndpoints(options);
   await places.start(ending.signal);
   const access = new AccessControl({ transport: client.transport, clock, authenticate });
   const callers = new Callers(options.connectAs, clock);

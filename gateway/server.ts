@@ -9,7 +9,7 @@ import { DeletedError } from "#kube/watch-object.ts";
 import type { KeyPair } from "#process/http-server.ts";
 import { routeUpgrades } from "#process/route-upgrades.ts";
 import { contextOf, serving } from "#process/server-lifecycle.ts";
-import { evictUnprotected, patience } from "#process/server-limits.ts";
+import { evictUnprotected, serverTimeouts } from "#process/server-limits.ts";
 import { corsHeaders, isPreflight } from "./cors.ts";
 import { defaultLimits, type GatewayLimits, RequestLimiter } from "./limits.ts";
 
@@ -59,7 +59,7 @@ export async function serveGateway(options: ServeGatewayOptions): Promise<Gatewa
     logger: false,
     // How long an answer may take is the business of its function; a body has to come within the time of the headers' rule.
     https: {
-      ...patience,
+      ...serverTimeouts,
       ...contextOf(pair),
       noDelay: true,
       // Who has no certificate, or a foreign one, may have a token.
@@ -68,7 +68,7 @@ export async function serveGateway(options: ServeGatewayOptions): Promise<Gatewa
     },
     keepAliveTimeout: keepAliveMs,
     // Fastify overwrites the value in `https` with this one, which defaults to no limit.
-    requestTimeout: patience.requestTimeout,
+    requestTimeout: serverTimeouts.requestTimeout,
     bodyLimit: limits.bodyBytes,
     exposeHeadRoutes: false,
     forceCloseConnections: "idle",

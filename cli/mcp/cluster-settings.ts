@@ -1,7 +1,7 @@
 import { delimiter, isAbsolute, resolve } from "node:path";
 import { text } from "#kube/kubeconfig/merge.ts";
 import { readKubeconfig } from "#kube/kubeconfig.ts";
-import { kubeconfigFiles, surroundings } from "#sdk/cluster/connection.ts";
+import { currentSearchContext, kubeconfigFiles } from "#sdk/cluster/connection.ts";
 import type { ClusterFlags } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { readKubeconfigFiles } from "../system/connect.ts";
@@ -22,7 +22,9 @@ const proxyVariables = ["HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy"
  * directory, with an empty environment, or after the current context has changed.
  */
 export async function clusterSettings(flags: ClusterFlags, variables: Variables): Promise<ClusterSettings> {
-  const files = kubeconfigFiles(flags.kubeconfig, { ...surroundings(), env: variables }).map((file) => resolve(file));
+  const files = kubeconfigFiles(flags.kubeconfig, { ...currentSearchContext(), env: variables }).map((file) =>
+    resolve(file),
+  );
   const [first, ...others] = files;
   if (first === undefined) {
     const { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT } = variables;

@@ -4,16 +4,16 @@ import {
   type ClusterSearchContext,
   type Connection,
   contextNames,
+  currentSearchContext,
   kubeconfigFiles,
   NoClusterError,
   openConnection,
-  surroundings,
 } from "#sdk/cluster/connection.ts";
 import type { ConnectChoice } from "../environment.ts";
 import { CliError } from "../errors.ts";
 
 /** The search context of this process. Errors refer to options by their flag names. */
-const here = () => ({ ...surroundings(), option: (name: string) => `--${name}`, userAgent: "krt" });
+const here = () => ({ ...currentSearchContext(), option: (name: string) => `--${name}`, userAgent: "krt" });
 
 /** A kubeconfig can be a pipe, as in `--kubeconfig <(vault read ...)`, and a synchronous read of it would block signal handlers. */
 export async function readKubeconfigFiles(files: readonly string[]): Promise<KubeconfigContents> {

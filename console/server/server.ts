@@ -3,7 +3,7 @@ import type { Clock, Logger, Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { KeyPair } from "#process/http-server.ts";
 import { contextOf, useKeyPair } from "#process/server-lifecycle.ts";
-import { evictUnprotected, keepAliveMs, limitConnections, patience } from "#process/server-limits.ts";
+import { evictUnprotected, keepAliveMs, limitConnections, serverTimeouts } from "#process/server-limits.ts";
 import type { Refusal } from "../protocol.ts";
 import { addActionRoutes } from "./action-routes.ts";
 import { addArtifactRoutes } from "./artifact-routes.ts";
@@ -73,8 +73,8 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
     // The longest name of an object; the default is 100.
     routerOptions: { maxParamLength: 253 },
     keepAliveTimeout: keepAliveMs,
-    requestTimeout: patience.requestTimeout,
-    https: tls === undefined ? null : { ...patience, ...contextOf(tls) },
+    requestTimeout: serverTimeouts.requestTimeout,
+    https: tls === undefined ? null : { ...serverTimeouts, ...contextOf(tls) },
   }) as unknown as FastifyInstance;
   limitConnections(app.server, maxConnections, logger);
   const protect = evictUnprotected(app.server);

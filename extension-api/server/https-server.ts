@@ -7,7 +7,7 @@ import type { Logger } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { KeyPair } from "#process/http-server.ts";
 import { contextOf, serving } from "#process/server-lifecycle.ts";
-import { evictUnprotected, keepAliveMs, patience } from "#process/server-limits.ts";
+import { evictUnprotected, keepAliveMs, serverTimeouts } from "#process/server-limits.ts";
 import { statusErrorOf } from "../logs/errors.ts";
 import { type Caller, callerOf, type Peer } from "./identity.ts";
 import type { RequestHeaders } from "./request-header.ts";
@@ -68,7 +68,7 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
     logger: false,
     https: {
       ...contextOf(withCallers()),
-      ...patience,
+      ...serverTimeouts,
       maxHeaderSize,
       requestCert: true,
       // Refused with a Status, so that people who call the Service by mistake are told why.
@@ -78,7 +78,7 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
       noDelay: true,
     },
     keepAliveTimeout: keepAliveMs,
-    requestTimeout: patience.requestTimeout,
+    requestTimeout: serverTimeouts.requestTimeout,
     exposeHeadRoutes: false,
     forceCloseConnections: "idle",
     return503OnClosing: false,

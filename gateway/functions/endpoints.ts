@@ -23,7 +23,7 @@ export interface ReadyFunction {
 }
 
 /** Knows the functions that are ready, by a watch: no call costs a request to the API server. */
-export class FunctionPlaces {
+export class FunctionEndpoints {
   readonly #client: Client;
   readonly #ready: Informer<Run>;
 

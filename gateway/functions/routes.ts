@@ -4,12 +4,12 @@ import type { Random } from "#kube/ports.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import type { AccessControl } from "../access/access.ts";
 import type { AgentPools } from "./agent-pools.ts";
-import type { FunctionPlaces } from "./endpoints.ts";
+import type { FunctionEndpoints } from "./endpoints.ts";
 import { passAnswer } from "./pass-answer.ts";
 
 export interface FunctionRouteDeps {
   readonly access: AccessControl;
-  readonly places: FunctionPlaces;
+  readonly places: FunctionEndpoints;
   readonly agents: AgentPools;
   readonly random: Random;
 }

@@ -5,7 +5,7 @@ import { clip } from "#api/text.ts";
 import type { Logger } from "#kube/ports.ts";
 import { contextOf, type HttpServer, type KeyPair, serving } from "#process/server-lifecycle.ts";
 import { type BodyShare, ByteBudget } from "./byte-budget.ts";
-import { evictUnprotected, keepAliveMs, patience } from "./server-limits.ts";
+import { evictUnprotected, keepAliveMs, serverTimeouts } from "./server-limits.ts";
 
 export type { HttpServer, KeyPair };
 
@@ -79,7 +79,7 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
       },
     );
   };
-  const settings = { ...patience, keepAliveTimeout: keepAliveMs };
+  const settings = { ...serverTimeouts, keepAliveTimeout: keepAliveMs };
   const secure =
     tls === undefined ? undefined : createTlsServer({ ...settings, ...contextOf(tls), ...demandOf(tls) }, listener);
   secure?.on("tlsClientError", (error) => {

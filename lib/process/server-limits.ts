@@ -8,7 +8,7 @@ import type { Logger } from "#kube/ports.ts";
 export const keepAliveMs = 120_000;
 
 /** A slow or silent caller must not hold a connection for ever. In milliseconds. */
-export const patience = {
+export const serverTimeouts = {
   handshakeTimeout: 10_000,
   headersTimeout: 10_000,
   requestTimeout: 30_000,

@@ -17,7 +17,7 @@ export interface RetryDeps {
  * Calls `work` until it succeeds, with increasing delays and jitter.
  * @throws the last error if it is not transient or the deadline has passed; the signal's reason if it is aborted
  */
-export async function patiently<T>(work: () => Promise<T>, deps: RetryDeps): Promise<T> {
+export async function retryTransient<T>(work: () => Promise<T>, deps: RetryDeps): Promise<T> {
   const { clock, random, signal, isTransient, until = Number.POSITIVE_INFINITY, baseMs = 50, maxMs = 5000 } = deps;
   for (let tries = 0; ; tries++) {
     signal.throwIfAborted();

@@ -11,7 +11,7 @@ import { promisify } from "node:util";
 import { Pool } from "undici";
 import { gatewayAddress } from "#api/gateway-api.ts";
 import { configMaps } from "#kube/builtin.ts";
-import { openConnection, surroundings } from "#sdk/cluster/connection.ts";
+import { currentSearchContext, openConnection } from "#sdk/cluster/connection.ts";
 import { percentiles } from "./percentiles.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "krt-bench-"));
@@ -61,7 +61,7 @@ try {
   for (const file of ["python.py", "node.mjs", "bash.sh"]) {
     await krt("function", "deploy", join(directory, file), "--runtime", "python", "--parallelism", "2");
   }
-  const connection = openConnection({ kubeconfig: join(state, "kubeconfig") }, surroundings());
+  const connection = openConnection({ kubeconfig: join(state, "kubeconfig") }, currentSearchContext());
   const { data } = await connection.client.of(configMaps).get(gatewayAddress);
   await connection.close();
   const [ca, token] = await Promise.all(["tls.crt", "token"].map((name) => readFile(join(state, name), "utf8")));

@@ -11,7 +11,7 @@ import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { namespaces } from "#kube/builtin.ts";
 import type { Client, ResourceClient } from "#kube/resource.ts";
-import { openConnection, surroundings } from "#sdk/cluster/connection.ts";
+import { currentSearchContext, openConnection } from "#sdk/cluster/connection.ts";
 import type { NameOf } from "./cpu.ts";
 
 export interface Site {
@@ -35,7 +35,7 @@ const componentOf = (command: string) => components.exec(command)?.slice(1).find
 export async function openSite(isLocal: boolean, image: string, ending: AsyncDisposableStack): Promise<Site> {
   const namespace = `kruntimes-bench-${process.pid}`;
   async function enter(kubeconfig: string | undefined): Promise<Client> {
-    const { client, close } = openConnection({ kubeconfig }, surroundings());
+    const { client, close } = openConnection({ kubeconfig }, currentSearchContext());
     ending.defer(close);
     await client.of(namespaces).create({ metadata: { name: namespace, labels: { "kruntimes.io/test": "true" } } });
     if (!isLocal) ending.defer(async () => void (await client.of(namespaces).delete({ name: namespace })));

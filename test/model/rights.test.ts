@@ -8,7 +8,7 @@ import { podLogs } from "#extension-api/pod-logs/pod-logs.ts";
 import { requireCreate } from "#extension-api/server/session-permission.ts";
 import { AccessControl } from "#gateway/access/access.ts";
 import { tokenReviews } from "#gateway/access/token-review.ts";
-import { FunctionPlaces } from "#gateway/functions/endpoints.ts";
+import { FunctionEndpoints } from "#gateway/functions/endpoints.ts";
 import { configMaps, pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
@@ -121,7 +121,7 @@ test("the run-extension-api may do what its code asks for, and nothing else", as
 test("the gateway may do what its code asks for, and nothing else: all else it does with the token of the caller", async () => {
   const { asked, deps } = arrange();
   const stopping = new AbortController();
-  const places = new FunctionPlaces(deps);
+  const places = new FunctionEndpoints(deps);
   await places.start(stopping.signal);
   await expect(places.find(namespace, "a")).rejects.toThrow('function "a" not found');
   const { transport } = deps.client;

@@ -15,7 +15,7 @@ import { outputReadBytes, parseOutputs } from "#runtime/outputs/parse.ts";
 import { revealing } from "#runtime/outputs/revealing.ts";
 import { ArtifactInvalidError, type ArtifactStore, isRetryable, StoreUnavailableError } from "#stores/port.ts";
 import { type AgentDeps, type AttemptDeps, storeTimeoutMs } from "../deps.ts";
-import { patiently } from "../retry.ts";
+import { retryTransient } from "../retry.ts";
 
 /** Puts the artifact inputs of the Run in place; a store that is down is asked again until the Run is out of time. */
 export async function stage(
@@ -179,7 +179,7 @@ function stallGuarded(
 }
 
 function whileStoreIsDown<T>(deps: AgentDeps, run: Run, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-  return patiently(work, {
+  return retryTransient(work, {
     clock: deps.clock,
     random: deps.random,
     signal,

@@ -5,7 +5,7 @@ import { asError } from "#kube/outcome.ts";
 import type { AttemptEvent } from "#machines/attempt.ts";
 import { type AttemptOutcome, failure, outcomeEvent, withoutOutputs } from "#machines/attempt-outcome.ts";
 import type { RunEvent } from "#machines/run.ts";
-import { patiently } from "../retry.ts";
+import { retryTransient } from "../retry.ts";
 import type { Attempt, AttemptContext } from "./attempt.ts";
 import { type Written, writeTransition } from "./run-status-writer.ts";
 
@@ -59,7 +59,7 @@ export async function reportOutcome(
     const error = asError(thrown);
     logger.error("attempt: the API server rejected the result", { ...attempt.logFields, error });
     const write = () => writeOutcome(context, attempt, rejectedOutcome(outcome, error));
-    return await patiently(write, { clock, random, signal, isTransient: () => true, maxMs: 30_000 });
+    return await retryTransient(write, { clock, random, signal, isTransient: () => true, maxMs: 30_000 });
   }
 }
 

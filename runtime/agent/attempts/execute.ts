@@ -21,7 +21,7 @@ import {
 import { Printed } from "#runtime/logs/printed.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
-import { patiently } from "../retry.ts";
+import { retryTransient } from "../retry.ts";
 import type { Attempt } from "./attempt.ts";
 import { lastEnd } from "./last-end.ts";
 import type { Prepared } from "./prepare.ts";
@@ -162,7 +162,7 @@ export async function forgetAttempt(deps: AgentDeps, id: ExecutionId, signal: Ab
 
 function callExecutor<T>(deps: AgentDeps, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
   const { clock, random } = deps;
-  return patiently(work, { clock, random, signal, isTransient: isUnavailable, baseMs: 20, maxMs: 1000 });
+  return retryTransient(work, { clock, random, signal, isTransient: isUnavailable, baseMs: 20, maxMs: 1000 });
 }
 
 /** Returns the event for an attempt that was lost with its executor. After an OOM kill, it reports whether this Run used the most memory. */

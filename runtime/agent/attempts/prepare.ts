@@ -18,7 +18,7 @@ import { gitCredentials } from "#runtime/source/credentials.ts";
 import { SourceFailedError } from "#runtime/source/port.ts";
 import { fetchGitSource, writeInlineSource } from "#runtime/source/prepare.ts";
 import type { AgentDeps, AttemptDeps } from "../deps.ts";
-import { patiently } from "../retry.ts";
+import { retryTransient } from "../retry.ts";
 import type { Workspaces } from "../storage/workspaces.ts";
 import { isTransientApiError } from "./run-status-writer.ts";
 
@@ -92,7 +92,7 @@ async function prepareShared(
   signal: AbortSignal,
 ): Promise<void> {
   const name = run.spec.workspace?.name ?? "";
-  const workspace = await patiently(() => findWorkspace(deps, workspaces, name), {
+  const workspace = await retryTransient(() => findWorkspace(deps, workspaces, name), {
     clock: deps.clock,
     random: deps.random,
     signal,

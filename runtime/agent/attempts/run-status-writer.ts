@@ -7,7 +7,7 @@ import { isConflict, isNotFound, StatusError, TransportError } from "#kube/trans
 import { step } from "#machines/lib/settle.ts";
 import { type RunEvent, restoreRun, runMachine, runStatus } from "#machines/run.ts";
 import type { AgentDeps } from "../deps.ts";
-import { patiently } from "../retry.ts";
+import { retryTransient } from "../retry.ts";
 
 /**
  * The result of a status write. `written` means that this call, or an earlier call whose response was lost, stored the status.
@@ -51,7 +51,7 @@ export async function writeTransition(
   const epoch = first.status?.assignmentEpoch ?? 0;
   let run = first;
   let mustRead = false;
-  return patiently<Written>(
+  return retryTransient<Written>(
     async () => {
       if (mustRead) {
         const live = await readLive(deps, first);

@@ -4,7 +4,7 @@ import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { LogSpool, OpenedLog } from "#runtime/logs/spool.ts";
 import { isRetryable, type LogStore, type LogTarget } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
-import { patiently } from "../retry.ts";
+import { retryTransient } from "../retry.ts";
 import { Semaphore } from "../semaphore.ts";
 
 export interface KeeperDeps {
@@ -104,7 +104,7 @@ export class LogKeeper {
     };
     try {
       const retryOptions = { clock, random, signal, isTransient: isRetryable, baseMs: 200, maxMs: 10_000 };
-      await this.#uploads.run(() => patiently(put, retryOptions), signal);
+      await this.#uploads.run(() => retryTransient(put, retryOptions), signal);
     } finally {
       cancel();
       if (!life.aborted) await spool.remove(target);

@@ -14,7 +14,7 @@ import type { Clock, Logger } from "#kube/ports.ts";
 import { failure } from "#kube/transport.ts";
 import { messageSocket } from "#kube/web-socket.ts";
 import type { KeyPair } from "#process/http-server.ts";
-import { evictUnprotected, keepAliveMs, limitConnections, patience } from "#process/server-limits.ts";
+import { evictUnprotected, keepAliveMs, limitConnections, serverTimeouts } from "#process/server-limits.ts";
 import { answerCall } from "../functions/call-route.ts";
 import { functionOf } from "../functions/create.ts";
 import { listen } from "../listen.ts";
@@ -57,7 +57,7 @@ function guardedServer(
   if ("socket" in address) return { server: createServer({ keepAliveTimeout: keepAliveMs }), isFrom: async () => true };
   // No authority has signed the certificates of callers: TLS proves that they have the key, `identify` whose it is.
   const tls = { ...address.pair, minVersion: "TLSv1.3", requestCert: true, rejectUnauthorized: false } as const;
-  const server = createTlsServer({ ...tls, ...patience, keepAliveTimeout: keepAliveMs, noDelay: true });
+  const server = createTlsServer({ ...tls, ...serverTimeouts, keepAliveTimeout: keepAliveMs, noDelay: true });
   const callers = new WeakMap<object, Promise<CallerName | undefined>>();
   const callerOf = async (socket: TLSSocket) => {
     try {

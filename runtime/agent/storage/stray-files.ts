@@ -5,7 +5,7 @@ import { listRuns, removeRun } from "#files/runs.ts";
 import { sleep } from "#kube/ports.ts";
 import { isTransientApiError } from "../attempts/run-status-writer.ts";
 import type { AgentDeps } from "../deps.ts";
-import { patiently } from "../retry.ts";
+import { retryTransient } from "../retry.ts";
 
 /**
  * How soon to recheck files that could not be removed yet, in milliseconds. This is not urgent, because they only use disk
@@ -81,7 +81,7 @@ async function unfinishedOf(
   do {
     const options = { namespace: self.namespace, fieldSelector: unfinishedRuns, limit: pageSize, signal };
     const list = () => client.of(runs).list({ ...options, ...(next && { continue: next }) });
-    const page = await patiently(list, { clock, random, signal, isTransient: isTransientApiError });
+    const page = await retryTransient(list, { clock, random, signal, isTransient: isTransientApiError });
     for (const { metadata } of page.items) if (uids.has(metadata.uid)) found.add(metadata.uid);
     next = page.metadata.continue || undefined;
   } while (next !== undefined);

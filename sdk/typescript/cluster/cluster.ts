@@ -12,7 +12,7 @@ import { createRun } from "#sdk/runs/runs.ts";
 import { type OpenSessionOptions, openSession } from "#sdk/sessions/open.ts";
 import { joinSession, type Session } from "#sdk/sessions/session.ts";
 import { createWorkflowRun, executedWorkflowRun } from "#sdk/workflows/handle.ts";
-import { type ClusterChoice, openConnection, surroundings } from "./connection.ts";
+import { type ClusterChoice, currentSearchContext, openConnection } from "./connection.ts";
 import { type CreateOptions, metadataOf } from "./create-options.ts";
 import { createHandle, type Handle } from "./handle.ts";
 
@@ -90,7 +90,7 @@ export interface Cluster extends AsyncDisposable {
  * @throws NoClusterError if no cluster is configured
  */
 export async function connect({ namespace, ...choice }: ConnectOptions = {}): Promise<Cluster> {
-  const connection = openConnection(choice, surroundings());
+  const connection = openConnection(choice, currentSearchContext());
   const { client, server, close } = connection;
   const context: ClientContext = {
     client,

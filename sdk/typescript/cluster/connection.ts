@@ -73,7 +73,7 @@ export interface ClusterSearchContext {
 }
 
 /** Returns the search context of the current process. */
-export const surroundings = (): ClusterSearchContext => ({
+export const currentSearchContext = (): ClusterSearchContext => ({
   env: process.env,
   home: homedir(),
   tokenDirectory,
@@ -148,7 +148,7 @@ function accessInPod({ context }: ClusterChoice, { env, tokenDirectory, option }
 
 /** Returns the context names from all kubeconfig files in use. */
 export function contextNames(file: string | undefined, contents?: KubeconfigContents): readonly string[] {
-  return kubeconfigFiles(file, surroundings()).flatMap((one) => {
+  return kubeconfigFiles(file, currentSearchContext()).flatMap((one) => {
     try {
       return [...readKubeconfig([one], contents).contexts.keys()];
     } catch {

@@ -12,7 +12,7 @@ import { runs, runtimes } from "#api/resources.ts";
 import { AccessControl } from "#gateway/access/access.ts";
 import { credentialsOf } from "#gateway/access/credentials.ts";
 import { AgentPools } from "#gateway/functions/agent-pools.ts";
-import { FunctionPlaces } from "#gateway/functions/endpoints.ts";
+import { FunctionEndpoints } from "#gateway/functions/endpoints.ts";
 import { addFunctionRoutes } from "#gateway/functions/routes.ts";
 import { type ServeGatewayOptions, serveGateway } from "#gateway/server.ts";
 import { addSessionRoutes } from "#gateway/sessions/routes.ts";
@@ -101,7 +101,7 @@ async function start(change: Partial<ServeGatewayOptions>) {
     return socket;
   };
   const endpoint = { protocol: "HTTP", url: "unix:agent" } as const;
-  const places = new FunctionPlaces({ client, clock, random, logger });
+  const places = new FunctionEndpoints({ client, clock, random, logger });
   const find = places.find.bind(places);
   places.find = async (inNamespace, name) =>
     name === "handler" ? { runUid: "uid", agent: { namespace, name, uid: "pod", endpoint } } : find(inNamespace, name);
