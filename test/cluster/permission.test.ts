@@ -16,7 +16,7 @@ import { adminClient, apply, attempt, kubectl, testNamespace, until } from "./su
 
 beforeAll(() => installPlatform());
 
-const example = () => readFile(join(import.meta.dirname, "../../examples/workspace-permissions/rights.yaml"), "utf8");
+const example = () => readFile(join(import.meta.dirname, "../../examples/workspace-permissions/rbac.yaml"), "utf8");
 
 const ann = () => clientAs({ user: "ann", groups: ["developers"] });
 const bob = () => clientAs({ user: "bob", groups: ["developers"] });

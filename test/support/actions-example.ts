@@ -28,10 +28,10 @@ export async function patientExample(): Promise<string> {
 
 /** Plays the wishes on the run `rollout`, which has just been created. @throws AssertionError */
 export async function playWishes({ client, namespace, run, action }: ExampleStage): Promise<void> {
-  const left = new Set(await readdir(join(actionsExample, "wishes")));
+  const left = new Set(await readdir(join(actionsExample, "requests")));
   async function wish(name: string): Promise<void> {
     left.delete(`${name}.yaml`);
-    const object = parse(await readFile(join(actionsExample, "wishes", `${name}.yaml`), "utf8")) as WorkflowAction;
+    const object = parse(await readFile(join(actionsExample, "requests", `${name}.yaml`), "utf8")) as WorkflowAction;
     const asked = { ...object, metadata: { ...object.metadata, namespace } };
     const { metadata } = await client.of(workflowActions).create(asked);
     const { status } = await action(metadata.name, (each) => each.status?.completionTime !== undefined);
