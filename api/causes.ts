@@ -1,17 +1,20 @@
 import type { ApiStatus } from "./meta.ts";
 
-/** What a refusal is about, for programs; the `message` of each is a name, as that of Kubernetes' own cause ExitCode is a number. */
+/**
+ * Machine-readable causes of a rejected request. The `message` of each cause holds a name, in the same way that Kubernetes'
+ * ExitCode cause holds a number.
+ */
 export type CauseReason =
   /** The log went with this Pod. */
   | "PodGone"
-  /** The node does not hand out the log of this Pod; `NodeAnswer` is what came instead. */
+  /** The node did not return this Pod's log. `NodeAnswer` holds the response that it sent instead. */
   | "PodLogUnreadable"
   | "NodeAnswer"
   /** This Run was deleted while its log was read. */
   | "RunDeleted"
-  /** The caller lacks the right `use` on this NAMESPACE/WORKSPACE. */
+  /** The caller lacks the `use` permission on this NAMESPACE/WORKSPACE. */
   | "WorkspaceForbidden"
-  /** This JOB/STEP does not take what a Resume supplies; `GateOutput` is missing or no option. */
+  /** This JOB/STEP rejects the values that a Resume supplies. `GateOutput` names the output that is missing or invalid. */
   | "Gate"
   | "GateOutput";
 
@@ -25,7 +28,7 @@ export const causes = (about: Partial<Record<CauseReason, string>>): { causes: C
   causes: Object.entries(about).map(([reason, message]) => ({ reason, message })),
 });
 
-/** What a refusal names for that reason. */
+/** Returns the message of the cause that has the given reason. */
 export const causeIn = (
   details: Pick<NonNullable<ApiStatus["details"]>, "causes"> | undefined,
   reason: CauseReason,

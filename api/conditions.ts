@@ -3,7 +3,7 @@ import type { Reason } from "./reasons.ts";
 import { clip, maxConditionMessageLength } from "./text.ts";
 import { timestamp } from "./time.ts";
 
-/** What a condition says; its transition time follows from what it said before. */
+/** The contents of a condition. Its transition time is derived from its previous contents. */
 export interface ConditionState {
   readonly type: string;
   readonly status: Condition["status"];

@@ -4,15 +4,15 @@ const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h:
 const whole = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h))+$/;
 const part = /(\d+)(?:\.(\d+))?(ms|s|m|h)/g;
 
-/** Digits behind the point that are looked at: as many as a double holds. */
+/** The number of decimal places that are read, which is as many as a double can hold. */
 const exactDigits = 15;
 
 /** Longest duration that admission accepts: one year. Deadlines stay far below the limits of dates and timers. */
 export const maxDurationMs = 8760 * 3_600_000;
 
 /**
- * Milliseconds of a duration as Go writes it: `90s`, `5m`, `1h30m`, `1.5s`, `250ms`. Absent text gives `undefined`, and
- * so does text that is no duration: admission refuses it before anybody computes a deadline from it.
+ * Parses a Go-style duration, such as `90s`, `5m`, `1h30m`, `1.5s` or `250ms`, into milliseconds. Returns `undefined` for a
+ * missing or invalid duration. Admission rejects invalid durations before any deadline is computed from them.
  */
 export function parseDuration(text: string | undefined): number | undefined {
   if (text === undefined || !whole.test(text)) return undefined;

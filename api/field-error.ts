@@ -7,13 +7,13 @@ export type FieldErrorType =
   | "FieldValueNotSupported"
   | "FieldValueTooLong";
 
-/** Why a field of an object is refused. */
+/** The reason why a field of an object is rejected. */
 export interface FieldError {
   /** Path of the field, e.g. `spec.jobs.build.steps[0].if`. */
   readonly path: string;
-  /** What is wrong: a clause without a full stop. */
+  /** The problem, as a clause without a full stop. */
   readonly message: string;
-  /** What to write instead: a sentence. */
+  /** How to fix the problem, as a sentence. */
   readonly advice?: string;
   readonly type: FieldErrorType;
 }
@@ -33,7 +33,7 @@ export function fieldPath(...segments: readonly PathSegment[]): string {
     .join("");
 }
 
-/** One line for people: `path: message. Advice.` */
+/** Formats an error as one line: `path: message. Advice.` */
 export function formatFieldError({ path, message, advice }: FieldError): string {
   return advice === undefined ? `${path}: ${message}` : `${path}: ${message}. ${advice}`;
 }

@@ -4,8 +4,8 @@ import type { ArtifactRef } from "./kinds/artifact-ref.ts";
 import type { RunPhase } from "./kinds/run.ts";
 
 /**
- * Where everybody who may use the cluster reads the address of its gateway: a ConfigMap with `url`, and `ca.crt` where its
- * certificate is signed by a private CA. With `trustSystemCAs: "true"`, clients trust the CAs of their system as well.
+ * The ConfigMap in which any authenticated user can find the gateway's address. It contains `url`, and also `ca.crt` if a private
+ * CA signed the certificate. With `trustSystemCAs: "true"`, clients also trust their system's CAs.
  */
 export const gatewayAddress = { namespace: "kube-public", name: "kruntimes-gateway" } as const;
 
@@ -31,7 +31,7 @@ export interface Task {
   readonly done: boolean;
   readonly reason?: string;
   readonly message?: string;
-  /** Of the last attempt, where its program ended by itself. */
+  /** The exit code of the last attempt, if its program exited without being killed. */
   readonly exitCode?: number;
   readonly outputs: Readonly<Record<string, string>>;
   readonly artifacts: readonly Pick<ArtifactRef, "name" | "type" | "sizeBytes" | "digest" | "contentType">[];

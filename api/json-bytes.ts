@@ -1,8 +1,8 @@
-/** Strings of JSON, written from UTF-8 to UTF-8 without a text of JavaScript in between. */
+/** Encodes UTF-8 bytes as JSON strings without creating a JavaScript string in between. */
 
 const newline = 0x0a;
 
-/** How JSON writes each byte. */
+/** The JSON encoding of each byte. */
 const written = Array.from({ length: 0x100 }, (_, byte) =>
   Buffer.from(JSON.stringify(String.fromCharCode(byte)).slice(1, -1), "latin1"),
 );
@@ -25,7 +25,7 @@ export const dataViewOf = (bytes: Uint8Array): DataView =>
 /** Bytes that JSON needs for a byte of UTF-8 text. */
 export const jsonCost = (byte: number): number => (written[byte] as Buffer).length;
 
-/** Bytes that JSON needs for a text, without the quotes. */
+/** Returns the size of the text as a JSON string, in bytes, without the quotes. */
 export function jsonBytes(text: DataView): number {
   const length = text.byteLength;
   let bytes = length;
@@ -49,10 +49,9 @@ export class JsonStrings {
   }
 
   /**
-   * Adds the line of a text that begins at `from`, as `JSON.stringify` writes it.
-   *
-   * @returns where the line ends: at its newline, or with the text
-   * @throws RangeError when there is no room
+   * Appends the line that starts at `from`, encoded as `JSON.stringify` would encode it.
+   * @returns the offset of the line's newline, or the end of the text
+   * @throws RangeError if the buffer is full
    */
   addLine(text: DataView, from: number): number {
     const view = this.#view;
@@ -80,7 +79,10 @@ export class JsonStrings {
     return at;
   }
 
-  /** Takes the strings that lie within the first so many bytes out. @returns them, with commas between, and room before and after */
+  /**
+   * Removes the strings that fit in the first `bytes` bytes.
+   * @returns the strings, separated by commas, with free space before and after them
+   */
   shift(bytes: number, before: number, after: number): Buffer {
     const json = Buffer.allocUnsafe(before + bytes - 1 + after);
     this.#bytes.copy(json, before, 0, bytes - 1);

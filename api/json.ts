@@ -1,6 +1,6 @@
 /** Plain functions over JSON values. A member that is `undefined` counts as absent, as on the wire. */
 
-/** The JSON text of a value with the members of every object in order of their names: equal values give equal texts. */
+/** Serializes a value as JSON with sorted object keys, so that equal values produce equal strings. */
 export function stableJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map((item) => stableJson(item ?? null)).join(",")}]`;
   if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "null";
@@ -26,7 +26,7 @@ export function jsonEqual(a: unknown, b: unknown): boolean {
   );
 }
 
-/** Whether more than `levels` lists and objects stand in each other. Not a recursion, which could end the stack. */
+/** Whether lists and objects are nested more than `levels` deep. Avoids recursion, which could overflow the stack. */
 export function isDeeper(value: unknown, levels: number): boolean {
   let level = [value].filter(isContainer);
   for (let depth = 0; level.length > 0; depth++) {

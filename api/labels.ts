@@ -1,4 +1,4 @@
-/** Label keys, annotation keys and other fixed names (Kubernetes recommended labels and our own). */
+/** Label keys, annotation keys and other fixed names, including Kubernetes' recommended labels. */
 
 export const group = "kruntimes.io";
 export const version = "v1alpha1";
@@ -32,9 +32,9 @@ export const labels = {
 } as const;
 
 export const annotations = {
-  /** On a WorkflowAction: who created it, in full; the label of the same name is cut to what a label holds. */
+  /** The full name of the user who created a WorkflowAction. The label with the same key may be truncated. */
   creator: "workflows.kruntimes.io/creator",
-  /** On a WorkflowRun: who created the action that was applied last, in full. */
+  /** On a WorkflowRun, the full name of the user who created the most recently applied WorkflowAction. */
   actor: "workflows.kruntimes.io/actor",
   /** On a Runtime Pod: its logical capacity as JSON, e.g. `{"runs":2}`. */
   capacity: "kruntimes.io/capacity",

@@ -6,14 +6,17 @@ export const logsGroup = "logs.kruntimes.io";
 export const logsVersion = "v1alpha1";
 export const logsRoot = `/apis/${logsGroup}`;
 
-/** Where the log of a Run is. */
+/** Returns the URL path of a Run's log. */
 export const logPath = (namespace: string, name: string) =>
   `${logsRoot}/${logsVersion}/namespaces/${encodeURIComponent(namespace)}/runs/${encodeURIComponent(name)}/log`;
 
 /** Media type of a stream: one JSON value a line. */
 export const streamType = "application/x-ndjson";
 
-/** Who accepts this gets a {@link LogGroup} for lines that were printed together. Servers that do not know it send items. */
+/**
+ * A client that accepts this type receives a {@link LogGroup} for lines that were printed together. Servers that do not support
+ * it send individual items.
+ */
 export const groupedStreamType = `${streamType}; grouped=true`;
 
 /** The cursor before the first record of any Run: the whole log from its beginning. */
@@ -29,9 +32,9 @@ export interface LogItem {
   readonly time: string;
   /** `system` records are the platform's words, never output of the Run. */
   readonly stream: LogStream;
-  /** The line without its newline; base64 text when `encoding` says so. */
+  /** The line without its newline. It is base64-encoded if `encoding` is set. */
   readonly message: string;
-  /** The line goes on in the next record of the same stream, or it was the last one and had no newline. */
+  /** The line continues in the next record of the same stream, or it is the last line and has no newline. */
   readonly partial?: true;
   readonly encoding?: "base64";
   /** On the last record of a stream that ended before the Run's log did: why. */
@@ -41,22 +44,22 @@ export interface LogItem {
 }
 
 /**
- * Whole lines of text that follow each other in one stream, in place of an item for each: beside a line of 100 bytes, head and cursor
- * are two thirds of an item.
+ * Consecutive complete lines of one stream, sent instead of one item per line. For a 100-byte line, the header and the cursor
+ * would make up two thirds of an item.
  */
 export interface LogGroup extends Pick<LogItem, "attempt" | "time" | "stream"> {
-  /** Of the first. */
+  /** The sequence number of the first line. */
   readonly seq: number;
   readonly messages: readonly string[];
   /** Bytes of the stream before the first. */
   readonly offset: number;
   /** The cursor of each but the last is these three, with its `seq` and the bytes of the stream up to its newline between them. */
   readonly within: readonly [string, string, string];
-  /** Of the last. */
+  /** The cursor of the last line. */
   readonly cursor: string;
 }
 
-/** The items that a group stands for. */
+/** Expands a group into its items. */
 export function itemsIn({ attempt, seq: first, time, stream, messages, offset, within, cursor }: LogGroup): LogItem[] {
   const [before, between, after] = within;
   let end = offset;
@@ -68,7 +71,7 @@ export function itemsIn({ attempt, seq: first, time, stream, messages, offset, w
   });
 }
 
-/** The same with a cursor at the last alone: those of the others are half of what a client makes for short lines. */
+/** Expands a group, but gives only the last item a cursor. For short lines, cursors are half of what a client allocates. */
 export function bareItemsIn({ attempt, seq, time, stream, messages, cursor }: LogGroup): LogItem[] {
   const last = messages.length - 1;
   return messages.map((message, index) =>

@@ -33,7 +33,7 @@ test("a block is printed as its records would be, and read as them", () => {
   );
 });
 
-test("each character is written as JSON writes it, wherever it stands among four bytes", () => {
+test("each character is encoded as in JSON, at any position in a four-byte word", () => {
   const characters = Array.from({ length: 0x180 }, (_, code) => String.fromCharCode(code));
   for (const character of characters.filter((one) => one !== "\n")) {
     for (const before of ["", "!", "##", "]]]"]) {
@@ -45,7 +45,7 @@ test("each character is written as JSON writes it, wherever it stands among four
   }
 });
 
-test.each([maxLineBytes, 10 * maxLineBytes])("a line of %i bytes is refused, and leaves nothing behind", (bytes) => {
+test.each([maxLineBytes, 10 * maxLineBytes])("a line of %i bytes is rejected and leaves no partial output", (bytes) => {
   expect(() => encodeRecords([blockOf(["a", "x".repeat(bytes)])])).toThrow(RangeError);
   expect(encodeRecords([blockOf(["b"])]).join("")).toBe(encodeRecord({ ...head, message: "b", end: 1002 }));
 });

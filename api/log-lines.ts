@@ -2,8 +2,8 @@ import { dataViewOf, JsonStrings } from "./json-bytes.ts";
 import { checkLineBytes, encodeRecord, type LogRecord, maxLineBytes, recordHead } from "./log-record.ts";
 
 /**
- * Whole lines of UTF-8 that follow each other in one stream, in place of a record for each: making those took most of the time of an
- * agent. `seq` is that of the first, `end` that of the last. Each has to fit a record.
+ * Consecutive complete UTF-8 lines of one stream. Creating one record per line would take most of an agent's time. `seq` belongs
+ * to the first line and `end` to the last. Each line must fit in a record.
  */
 export interface RecordBlock extends Pick<LogRecord, "run" | "attempt" | "seq" | "time"> {
   readonly stream: "stdout" | "stderr";
@@ -12,10 +12,10 @@ export interface RecordBlock extends Pick<LogRecord, "run" | "attempt" | "seq" |
   readonly end: number;
 }
 
-/** What an agent prints. */
+/** A record or a block of records that an agent prints. */
 export type Printable = LogRecord | RecordBlock;
 
-/** The records that it stands for. */
+/** Expands a block into its records. */
 export function recordsIn(printable: Printable): LogRecord[] {
   if (!("text" in printable)) return [printable];
   const { text, seq, end: lastEnd, ...head } = printable;
@@ -30,10 +30,10 @@ export function recordsIn(printable: Printable): LogRecord[] {
 }
 
 /**
- * The lines for records, newlines included. Whole lines of one stream that came together share a line, as far as it goes: 1 MB of
- * lines of 100 bytes takes node, container runtime and API server 250 ms of CPU when each has a line of its own, and 95 ms so. A
- * shared line has `messages` in place of `message`; `seq` is that of the first, `end` that of the last.
- *
+ * Encodes records as log lines, including the newlines. Complete lines of one stream that arrived together share a log line where
+ * they fit. For 1 MB of 100-byte lines, this reduces the CPU time of the node, the container runtime and the API server from 250
+ * ms to 95 ms. A shared line has `messages` instead of `message`. Its `seq` belongs to the first record and its `end` to the
+ * last.
  * @throws RangeError as {@link encodeRecord} does
  */
 export function encodeRecords(records: readonly Printable[]): Buffer[] {
@@ -46,7 +46,7 @@ export function encodeRecords(records: readonly Printable[]): Buffer[] {
   return lines.end();
 }
 
-/** Whether a record is a line of text, whole and with a known end, so that nothing has to be said of it alone. */
+/** Whether a record is a complete line of text with a known end offset, so that it needs no separate fields. */
 function isShareable(record: LogRecord): record is LogRecord & Pick<RecordBlock, "stream" | "end"> {
   const { partial, encoding, last, end, stream, message } = record;
   const isLine = !partial && encoding === undefined && !last && !message.includes("\n");
@@ -64,12 +64,12 @@ const messages = new JsonStrings(2 * maxLineBytes);
 
 class Lines {
   readonly #closed: Buffer[] = [];
-  /** Of the open line: what its records have in common, how many there are, and the bytes that their messages may take. */
+  /** The state of the open line: the fields that its records share, their number, and the bytes available for messages. */
   #head: RecordBlock | undefined;
   #headText = "";
   #count = 0;
-  #room = 0;
-  /** Where the newest record ends in its stream. */
+  #capacity = 0;
+  /** The stream offset at which the newest record ends. */
   #end = 0;
 
   constructor() {
@@ -88,7 +88,7 @@ class Lines {
     for (let from = 0, seq = block.seq; from <= text.byteLength; seq++) {
       const before = messages.size;
       from = messages.addLine(text, from) + 1;
-      if (messages.size > this.#room) this.#open(block, seq, before);
+      if (messages.size > this.#capacity) this.#open(block, seq, before);
       this.#count++;
       this.#end = begin + from;
     }
@@ -101,7 +101,7 @@ class Lines {
 
   #goesOnWith({ run, attempt, seq, time, stream }: RecordBlock, begin: number): boolean {
     const head = this.#head;
-    // What was masked is as long as its mask in the line, but not in the stream: its record tells its own end.
+    // Masking changes the length of a line but not of the stream, so a masked record must carry its own end offset.
     if (head === undefined || seq !== head.seq + this.#count || begin !== this.#end) return false;
     return time === head.time && stream === head.stream && run === head.run && attempt === head.attempt;
   }
@@ -111,7 +111,7 @@ class Lines {
     this.#close(bytes);
     this.#head = { ...block, seq };
     this.#headText = recordHead(this.#head);
-    this.#room = sharedLineBytes - this.#headText.length - frameBytes + 1;
+    this.#capacity = sharedLineBytes - this.#headText.length - frameBytes + 1;
   }
 
   #close(bytes = messages.size): void {

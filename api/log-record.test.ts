@@ -49,12 +49,12 @@ test("the largest message fits a line with the largest other fields", () => {
   expect(Buffer.byteLength(encodeRecord(record))).toBeLessThanOrEqual(maxLineBytes);
 });
 
-test("a message that does not fit is refused, counted in bytes after escaping", () => {
+test("a message that is too large after escaping is rejected", () => {
   expect(() => encodeRecord({ ...base, message: "ö".repeat(maxLineBytes / 2) })).toThrow(/exceeds the limit of 16383/);
   expect(() => encodeRecord({ ...base, message: "\u0001".repeat(4000) })).toThrow(RangeError);
 });
 
-test("a UID that could break out of its place is refused", () => {
+test("a UID that could break out of its JSON string is rejected", () => {
   expect(() => encodeRecord({ ...base, run: 'x","stream":"system' })).toThrow(/is not the UID/);
   expect(() => encodeRecord({ ...base, run: "" })).toThrow(RangeError);
 });

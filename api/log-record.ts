@@ -16,15 +16,15 @@ export interface LogRecord {
   readonly time: string;
   /** `system` records are the platform's own words, never output of the Run. */
   readonly stream: LogStream;
-  /** Text of the line without its newline; base64 text when `encoding` says so. */
+  /** The line without its newline. It is base64-encoded if `encoding` is set. */
   readonly message: string;
-  /** The line goes on in the next record of the same stream; or, in the last record, it had no newline at its end. */
+  /** The line continues in the next record of the same stream, or it is the last line and has no newline. */
   readonly partial?: true;
   /** Present when the bytes are not UTF-8. */
   readonly encoding?: "base64";
   /**
-   * Bytes that the program had written to the stream up to the end of this record. An agent that is started again prints
-   * anew what it does not know to have been printed; by this, readers tell (`log-repeats.ts`). Absent in `system` records.
+   * The number of bytes that the program had written to the stream at the end of this record. A restarted agent reprints anything
+   * that it may not have printed, and readers use this offset to drop duplicates (`log-repeats.ts`). Absent in `system` records.
    */
   readonly end?: number;
   /** A `system` record without a message: the attempt prints nothing more. */
@@ -38,17 +38,17 @@ export interface LogRecord {
 export const maxLineBytes = 16 * 1024 - 1;
 
 /**
- * Room for the message inside a line, in bytes, after JSON escaping (or base64) and without its quotes. The other fields
- * need at most 235 bytes with a UID of 63 characters, so 512 are kept for them.
+ * The maximum size of the message in a line, in bytes, after JSON escaping or base64 encoding and without its quotes. The other
+ * fields need at most 235 bytes with a 63-character UID, and 512 bytes are reserved for them.
  */
 export const maxMessageBytes = maxLineBytes - 512;
 
-/** What every record's line starts with. */
+/** The prefix of every record's line. */
 export const recordOpening = '{"run":"';
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const uidPattern = /^[A-Za-z0-9._-]{1,63}$/;
 
-/** What every line of that Run's records starts with, and no other line does. */
+/** Returns the prefix that identifies the lines of one Run's records. */
 export function linePrefix(runUid: string): string {
   return `${recordOpening}${runUid}",`;
 }
@@ -72,7 +72,7 @@ export function checkLineBytes(bytes: number): void {
   }
 }
 
-/** What comes before the message. */
+/** Returns the part of a record's line that precedes the message. */
 export function recordHead({ run, attempt, seq, time, stream }: Omit<LogRecord, "message">): string {
   if (!uidPattern.test(run)) throw new RangeError(`"${run}" is not the UID of a Run`);
   return `${linePrefix(run)}"attempt":${attempt},"seq":${seq},"time":"${time}","stream":"${stream}",`;

@@ -62,7 +62,7 @@ test("a log in which every restart repeats something, cut as it likes, gives the
   );
 });
 
-test("what is printed of many Runs passes once, and each attempt begins anew", () => {
+test("records of many Runs are delivered once, and each attempt is tracked separately", () => {
   const once = new Once();
   const line = record(4, Buffer.from("abc"), false);
   const other = { ...line, run: "other" };

@@ -9,23 +9,23 @@ export interface StreamEnds {
 export const nothingDelivered: StreamEnds = { stdout: 0, stderr: 0 };
 
 /**
- * What of a record comes after everything that was delivered: all of it, a part, or undefined when it is a repetition.
- * A part of a record whose secrets were masked cannot be told, and is given whole.
+ * Returns the part of a record that has not been delivered yet, or undefined if the record is a duplicate. A record with masked
+ * secrets cannot be split, so it is returned whole.
  */
 export function afterEnds(record: LogRecord, ends: StreamEnds): LogRecord | undefined {
   if (record.end === undefined || record.stream === "system") return record;
   const fresh = record.end - ends[record.stream];
   if (fresh <= 0) return undefined;
-  // By far the most frequent: nothing was delivered before. It is told without making the bytes.
+  // In the most common case, no part of the record was delivered before. This check avoids decoding the bytes.
   if (fresh >= mostBytes(record)) return record;
   const bytes = recordBytes(record);
   return fresh >= bytes.length ? record : withBytes(record, bytes.subarray(bytes.length - fresh), record.partial);
 }
 
-/** What the record stands for has no more bytes. */
+/** An upper bound on the number of stream bytes that the record represents. */
 const mostBytes = ({ message }: LogRecord): number => Buffer.byteLength(message) + 1;
 
-/** How much is delivered with a record, too. */
+/** Returns the delivered offsets after a record has been delivered. */
 export function endsWith(
   record: { readonly stream: LogStream; readonly end?: number | undefined },
   ends: StreamEnds,
@@ -38,7 +38,7 @@ export function endsWith(
 export class Once {
   readonly #delivered = new Map<string, { readonly attempt: number; readonly ends: StreamEnds }>();
 
-  /** @returns what of the record is new; undefined when it is a repetition */
+  /** @returns the new part of the record, or undefined if it is a duplicate */
   take(record: LogRecord): LogRecord | undefined {
     const { run, attempt } = record;
     const last = this.#delivered.get(run);
@@ -49,9 +49,8 @@ export class Once {
 }
 
 /**
- * The same when a log is read backwards: what of a record comes before the part of its stream that is known.
- *
- * @param begin bytes of the stream before what is known
+ * For reading a log backwards: returns the part of a record that precedes the known part of its stream.
+ * @param begin the stream offset at which the known part begins
  */
 export function beforeBegin(record: LogRecord, begin: number): LogRecord | undefined {
   if (record.end === undefined || record.end <= begin) return record;

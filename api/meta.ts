@@ -74,7 +74,7 @@ export interface Condition {
   observedGeneration?: number;
 }
 
-/** metav1.Status: how the API answers when there is no object to return. */
+/** metav1.Status, which the API returns when there is no object to return. */
 export interface ApiStatus {
   apiVersion: "v1";
   kind: "Status";

@@ -18,7 +18,7 @@ const hashLength = 9;
  */
 export const maxRuntimeName = maxLabelLength - "runtime-".length - hashLength - "-abcde".length;
 
-/** An id of a workflow, job or step as it stands in object names: lower case, everything but letters and digits is `-`. */
+/** Converts the ID of a workflow, job or step for use in object names: lowercase, with `-` for all but letters and digits. */
 export function namePart(id: string): string {
   return id.toLowerCase().replace(/[^a-z0-9]/g, "-");
 }
@@ -33,7 +33,7 @@ function hashed(parts: readonly string[], identity: unknown): string {
   return `${prefix}-${hash8(identity)}`;
 }
 
-/** What tells the Run of a step of a WorkflowRun from all others. Attempts of a step itself are attempts of that Run. */
+/** Uniquely identifies the Run of a step in a WorkflowRun. Retries of the step itself are attempts of the same Run. */
 export interface ChildRunIdentity {
   readonly workflowRun: string;
   readonly workflowRunUID: string;
@@ -44,7 +44,7 @@ export interface ChildRunIdentity {
   readonly actionStep?: string;
   /** Attempts count from 1. */
   readonly jobAttempt: number;
-  /** Names tried before that belonged to somebody else. */
+  /** The number of names that were tried before and were already taken. */
   readonly collision?: number;
 }
 
@@ -56,7 +56,7 @@ export function childRunName(id: ChildRunIdentity): string {
   );
 }
 
-/** What tells a job attempt of a WorkflowRun from all others. */
+/** Uniquely identifies one attempt of a job in a WorkflowRun. */
 export interface JobAttemptIdentity {
   readonly workflowRun: string;
   readonly workflowRunUID: string;
@@ -64,7 +64,7 @@ export interface JobAttemptIdentity {
   readonly job: string;
   /** Counts from 1. */
   readonly jobAttempt: number;
-  /** Names tried before that belonged to somebody else. */
+  /** The number of names that were tried before and were already taken. */
   readonly collision?: number;
 }
 
@@ -95,14 +95,14 @@ export function replicaSetName(runtime: string, templateHash: string): string {
   return `runtime-${runtime}-${templateHash}`;
 }
 
-/** Where a workspace is mounted in every Pod of its Runtime. */
+/** Returns the path of a workspace, which is the same in every Pod of its Runtime. */
 export function workspacePath(workspace: string): string {
   return `/workspace/persistent/${workspace}`;
 }
 
 /**
- * A text as a label value: characters that labels refuse become `-`; over 63 characters it is cut and ends in a hash of the
- * whole, so that two long texts stay apart. Text without a letter or digit gives the empty value, which labels allow.
+ * Converts a string to a label value. Invalid characters become `-`. A string of more than 63 characters is truncated and ends in
+ * a hash, so that long strings stay distinct. A string without letters or digits becomes the empty value, which is valid.
  */
 export function labelValue(text: string): string {
   const clean = trimLabel(text.replace(/[^A-Za-z0-9_.-]/g, "-"));

@@ -82,7 +82,7 @@ test("generated names are labels of at most 63 characters, whatever they are mad
   );
 });
 
-test("the longest Runtime name leaves room for the ids of its Pods", () => {
+test("the longest Runtime name leaves enough characters for the suffix of its Pods", () => {
   const set = replicaSetName("r".repeat(maxRuntimeName), "0a1b2c3d");
   expect(`${set}-x7k2p`).toHaveLength(63);
 });
@@ -104,7 +104,7 @@ test("two long values that differ at their ends stay apart", () => {
   expect(labelValue(`${"a".repeat(70)}1`)).not.toBe(labelValue(`${"a".repeat(70)}2`));
 });
 
-test("a Run asks for one place unless it says otherwise", () => {
+test("a Run requests one slot by default", () => {
   expect(requestsOf({})).toEqual({ runs: 1 });
   expect(requestsOf({ resources: { requests: { gpu: "2" } } })).toEqual({ runs: 1, gpu: 2 });
   expect(requestsOf({ resources: { requests: { runs: 3 } } })).toEqual({ runs: 3 });

@@ -61,7 +61,7 @@ const badPaths: Record<string, { path: string; message: RegExp }> = {
   "a path of 4097 bytes": { path: `${"d/".repeat(2048)}e`, message: /longer than 4096 bytes/ },
 };
 
-test.each(Object.entries(badPaths))("refused as a path: %s", (_, { path, message }) => {
+test.each(Object.entries(badPaths))("rejected as a path: %s", (_, { path, message }) => {
   const violation = checkRelativePath(path);
   expect(violation?.message).toMatch(message);
   expect(violation?.advice).toMatch(/^[A-Z].*\.$/);
@@ -92,7 +92,7 @@ const badNames: Record<string, { name: string; message: RegExp }> = {
   "invalid UTF-8": { name: "\ufffd", message: /UTF-8/ },
 };
 
-test.each(Object.entries(badNames))("refused as the name of an artifact: %s", (_, { name, message }) => {
+test.each(Object.entries(badNames))("rejected as the name of an artifact: %s", (_, { name, message }) => {
   expect(checkArtifactName(name)?.message).toMatch(message);
 });
 

@@ -1,4 +1,4 @@
-/** Rules for paths that users write, meant to lie below a directory of ours: the same at admission and on the Pod. */
+/** Rules for user-supplied paths that must stay inside a managed directory. Admission and the Pod apply the same rules. */
 
 /** Longest relative path in bytes (Linux PATH_MAX). */
 export const maxPathBytes = 4096;
@@ -9,7 +9,7 @@ export const reservedDirectory = ".kruntimes";
 
 export interface PathViolation {
   readonly message: string;
-  /** What to write instead. */
+  /** How to fix the problem. */
   readonly advice: string;
 }
 
@@ -105,7 +105,7 @@ function shorten(path: string): string {
   return path.length <= 80 ? path : `${path.slice(0, 77)}...`;
 }
 
-/** Whether one of two relative paths is the other one or lies below it. */
+/** Whether two relative paths are equal, or one contains the other. */
 export function pathsOverlap(first: string, second: string): boolean {
   const [a, b] = [withoutDotPrefix(first), withoutDotPrefix(second)];
   return a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);

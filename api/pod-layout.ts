@@ -1,4 +1,4 @@
-/** What we put into every Pod of a Runtime. Templates may not use these names and paths for something else. */
+/** The names and paths that kruntimes adds to every Runtime Pod. Templates must not use them for anything else. */
 
 /** Containers of a Runtime Pod. */
 export const podContainers = {
@@ -13,7 +13,7 @@ export const podContainers = {
 /** Volumes of a Runtime Pod. */
 export const podVolumes = {
   workspace: "workspace",
-  /** Programs of ours. */
+  /** The kruntimes programs. */
   executor: "kruntimes",
   /** Directory of the executor's socket. */
   socket: "socket",
@@ -22,7 +22,7 @@ export const podVolumes = {
   storeCredentials: "kruntimes-store-credentials",
   /** Logs on their way into the store, in the agent only. */
   logSpool: "kruntimes-log-spool",
-  /** Where the agent of an isolated Pod notes that it had its Run. */
+  /** The volume in which the agent of an isolated Pod records that the Pod has been used. */
   agentState: "kruntimes-agent-state",
   /** The agent's token. */
   token: "token",
@@ -30,7 +30,7 @@ export const podVolumes = {
   agentTmp: "agent-tmp",
 } as const;
 
-/** Where those volumes are mounted. */
+/** The mount paths of these volumes. */
 export const podPaths = {
   workspace: "/workspace",
   executor: "/kruntimes",
@@ -42,9 +42,9 @@ export const podPaths = {
 export type ReferenceKind = "Secret" | "ConfigMap";
 
 /**
- * Where the agent, and only the agent, finds what the Runtime lists in `secrets` and `configMaps`: one directory for each
- * kind, in it one for each name, in it one file for each key. That a name is listed shows by its directory: it is there,
- * empty, also when there is no such object.
+ * The paths at which the Runtime's `secrets` and `configMaps` are mounted, in the agent only. There is one directory per kind,
+ * one subdirectory per name and one file per key. A listed name always has a directory, which is empty if the object does not
+ * exist.
  */
 export const referencePaths = {
   root: "/references",
@@ -52,7 +52,7 @@ export const referencePaths = {
   ConfigMap: "configmaps",
 } as const;
 
-/** Ports of a Runtime Pod that are ours; its containers share one network. */
+/** The ports that kruntimes reserves in a Runtime Pod, whose containers share one network namespace. */
 export const podPorts = {
   /** Probes, metrics and the drain hook of the agent. */
   agent: 10843,
@@ -62,20 +62,21 @@ export const podPorts = {
   services: 10845,
 } as const;
 
-/** Where a process in a Pod looks for its token (Kubernetes); here only the agent has one. */
+/** The standard Kubernetes path of the ServiceAccount token. Only the agent has a token. */
 export const tokenDirectory = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 const volumeNames: ReadonlySet<string> = new Set(Object.values(podVolumes));
 
-/** Whether the name of a volume is ours; volumes for allowed Secrets and ConfigMaps begin with `kruntimes-`. */
+/** Whether a volume name is reserved. The volumes for allowed Secrets and ConfigMaps begin with `kruntimes-`. */
 export function isReservedVolume(name: string): boolean {
   return volumeNames.has(name) || name.startsWith("kruntimes-");
 }
 
-/** Which of our mount paths a path is equal to, below, or above; `undefined` when it stays clear of all of them. */
+/** Returns the reserved mount path that equals, contains or is inside the given path, or `undefined` if there is none. */
 export function reservedMount(path: string): string | undefined {
   const clean = `/${path.split("/").filter(Boolean).join("/")}`;
   return Object.values(podPaths).find(
-    (ours) => clean === "/" || clean === ours || clean.startsWith(`${ours}/`) || ours.startsWith(`${clean}/`),
+    (reserved) =>
+      clean === "/" || clean === reserved || clean.startsWith(`${reserved}/`) || reserved.startsWith(`${clean}/`),
   );
 }

@@ -14,7 +14,7 @@ const suffixes: Readonly<Record<string, bigint>> = {
   Pi: 1024n ** 5n,
 };
 
-/** Digits beyond which nobody counts. */
+/** The maximum length of a quantity that is parsed. */
 const maxLength = 64;
 
 const form = /^\+?(\d+(?:\.\d*)?|\.\d+)([eE][+-]?\d{1,2})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$/;
@@ -42,7 +42,7 @@ export function wholeNumber(quantity: number | string): number | undefined {
   return over % under === 0n && Number.isSafeInteger(value) ? value : undefined;
 }
 
-/** All values of a map of quantities, or `undefined` when one of them is no whole number. */
+/** Parses every value in a map of quantities. Returns `undefined` if any value is not an integer. */
 export function wholeNumbers(quantities: Readonly<Record<string, number | string>>): Amounts | undefined {
   const amounts: Record<string, number> = {};
   for (const [name, quantity] of Object.entries(quantities)) {

@@ -1,11 +1,11 @@
 /**
- * Every `reason` that an object of ours may show, with what it means and what to do about it. Status texts, `krt
- * explain REASON` and the reference in docs/ come from here.
+ * Every `reason` that a kruntimes object can report, with its meaning and advice. This is the source for status messages, `krt
+ * explain REASON` and the reference in docs/.
  */
 export interface ReasonInfo {
-  /** What happened, one sentence. */
+  /** An explanation of what happened. */
   readonly meaning: string;
-  /** What the reader can do, one sentence. */
+  /** What the user can do about it. */
   readonly advice: string;
 }
 
@@ -281,7 +281,7 @@ export type Reason =
 /** All failure reasons of an attempt. */
 export const runFailureReasons = Object.keys(failures) as RunFailureReason[];
 
-/** Failures that would only repeat themselves: never retried, whatever the policy says. */
+/** Failures that would recur on every attempt. They are never retried, regardless of the retry policy. */
 export const finalRunFailures: ReadonlySet<RunFailureReason> = new Set([
   "ArtifactInputFailed",
   "OutputsInvalid",
@@ -297,7 +297,7 @@ export const finalRunFailures: ReadonlySet<RunFailureReason> = new Set([
 /** Failures that another attempt can cure; `retryPolicy.retryableReasons` takes these. */
 export const retryableRunFailures = runFailureReasons.filter((reason) => !finalRunFailures.has(reason));
 
-/** Names of the registry by what they are about, in the order of the reference. */
+/** The reasons grouped by subject, in the order of the reference. */
 export const reasonGroups: readonly { readonly title: string; readonly reasons: readonly Reason[] }[] = [
   { title: "Waiting Runs", reasons: [...names(waiting), "WorkspaceLost"] },
   { title: "Failed attempts", reasons: names(failures) },

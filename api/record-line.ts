@@ -3,8 +3,8 @@ import { encodeRecord, type LogRecord, type LogStream, recordOpening } from "./l
 const backslash = 0x5c;
 
 /**
- * A record in the line that holds it. What is asked of every record is read from the line as it stands; the message is not: it is
- * handed on in the form that it has, which is JSON already.
+ * A record within its log line. The commonly needed fields are read directly from the line. The message is not parsed, because it
+ * is already JSON and can be passed on as it is.
  */
 export class RecordLine {
   readonly run: string;
@@ -14,9 +14,9 @@ export class RecordLine {
   readonly stream: LogStream;
   readonly end: number | undefined;
   readonly last: boolean;
-  /** JSON of what the record shows, without the braces: all but the Run's UID, `end` and `last`. */
+  /** The record's public fields as JSON, without the braces. Excludes the Run's UID, `end` and `last`. */
   readonly members: string;
-  /** Bytes that the Run wrote: the message and, unless the line goes on, its newline. */
+  /** The number of bytes that the Run wrote: the message, plus its newline if the line is complete. */
   readonly bytes: number;
   /** More than 1 from {@link RecordLine.together} only: then `seq` and `end` are of the last record, and `members` has `messages`. */
   count = 1;
@@ -35,8 +35,8 @@ export class RecordLine {
   }
 
   /**
-   * Reads the records of a line, with or without its newline; none of anything else. The members have to be in the order in which
-   * they are written by `encodeRecords`, since nobody else does.
+   * Reads the records in a line, with or without its newline. Returns no records for any other input. The fields must be in the
+   * order in which `encodeRecords`, the only writer, writes them.
    */
   static read(line: string): readonly RecordLine[] {
     const scan = new Scan(line);
@@ -119,7 +119,7 @@ export class RecordLine {
 /** The records of a line, with or without its newline; none of anything else. */
 export const recordsOf = (line: string): readonly LogRecord[] => RecordLine.read(line).map((record) => record.record());
 
-/** What comes before the message, or the messages. */
+/** The fields that precede the message or messages. */
 interface Head {
   readonly run: string;
   readonly attempt: number;
@@ -147,10 +147,10 @@ function streamOf(scan: Scan): LogStream | undefined {
   return scan.pass(',"stream":"system"') ? "system" : undefined;
 }
 
-/** Bytes of a text that is written as a JSON string. */
+/** Returns the decoded size of a JSON string, in bytes. */
 function textBytes(json: string): number {
   let bytes = Buffer.byteLength(json);
-  // Each escape stands for one byte: other characters than quotes, backslashes and controls are written as they are.
+  // Each escape represents one byte, because only quotes, backslashes and control characters are escaped.
   for (let at = json.indexOf("\\"); at >= 0; ) {
     const length = json[at + 1] === "u" ? 6 : 2;
     bytes -= length - 1;
@@ -159,7 +159,7 @@ function textBytes(json: string): number {
   return bytes;
 }
 
-/** Goes through a line; what does not fit is not passed. */
+/** Scans a line. The position only advances over input that matches. */
 class Scan {
   at = 0;
   readonly #line: string;
@@ -168,7 +168,7 @@ class Scan {
     this.#line = line;
   }
 
-  /** What was passed since a place. */
+  /** Returns the text that was consumed since the given offset. */
   from(start: number): string {
     return this.#line.slice(start, this.at);
   }
@@ -179,7 +179,7 @@ class Scan {
     return fits;
   }
 
-  /** @returns the positive whole number after a text; 0 when there is none */
+  /** @returns the positive integer after the prefix `before`, or 0 if there is none */
   number(before: string): number {
     if (!this.pass(before)) return 0;
     let value = 0;
@@ -191,7 +191,7 @@ class Scan {
     }
   }
 
-  /** @returns what stands between a text and the next quote; empty when there is nothing */
+  /** @returns the text between the prefix `before` and the next quote, or an empty string if there is none */
   text(before: string): string {
     if (!this.pass(before)) return "";
     const start = this.at;
@@ -201,7 +201,7 @@ class Scan {
     return this.#line.slice(start, end);
   }
 
-  /** @returns what is between the quotes of a JSON string, as it is written; undefined when there is none */
+  /** @returns the raw contents of a JSON string without its quotes, or undefined if there is none */
   string(): string | undefined {
     const start = this.at;
     return this.passString() ? this.#line.slice(start + 1, this.at - 1) : undefined;

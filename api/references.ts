@@ -10,7 +10,7 @@ export interface Reference {
   readonly path: string;
 }
 
-/** Field of a Runtime that lists what of a kind its Runs may refer to. */
+/** For each kind, the Runtime field that lists the objects that Runs may refer to. */
 export const listedIn = { Secret: "secrets", ConfigMap: "configMaps" } as const satisfies Record<ReferenceKind, string>;
 
 /** Everything that a Run refers to. */

@@ -7,7 +7,7 @@ import type { WorkflowRun } from "./kinds/workflow-run.ts";
 import { group, version } from "./labels.ts";
 import type { KubeObject } from "./meta.ts";
 
-/** What must be known of one of our kinds to address it; structurally a `ResourceType` of the client layer. */
+/** The information needed to address a kruntimes kind. It is structurally a `ResourceType` of the client layer. */
 export interface OwnResource<T extends KubeObject> {
   readonly group: string;
   readonly version: string;
@@ -34,7 +34,7 @@ export const actions = own<Action>("Action", "actions");
 export const workflowRuns = own<WorkflowRun>("WorkflowRun", "workflowruns");
 export const workflowActions = own<WorkflowAction>("WorkflowAction", "workflowactions");
 
-/** All of them, in the order in which they are applied: what others refer to comes first. */
+/** All kinds, in the order in which they are applied. A kind comes before the kinds that refer to it. */
 export const ownResources: readonly OwnResource<KubeObject>[] = [
   runtimes,
   persistentWorkspaces,

@@ -1,4 +1,4 @@
-/** Apart from the schema of the kind: who only asks for phases need not load what describes schemas. */
+/** Kept separate from the schema, so that code that only needs the phases does not load the schema library. */
 export const runPhases = [
   "Pending",
   "Scheduled",

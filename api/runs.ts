@@ -5,7 +5,7 @@ import { finalRunFailures, type RunFailureReason } from "./reasons.ts";
 import { runPhases } from "./run-phases.ts";
 import { parseTime } from "./time.ts";
 
-/** What a Run's spec means after defaults. */
+/** Accessors for a Run's spec, with defaults applied. */
 
 const terminal: ReadonlySet<RunPhase> = new Set(["Succeeded", "Failed", "Timeout", "Cancelled"]);
 
@@ -14,26 +14,26 @@ export function isTerminal(phase: RunPhase | undefined): boolean {
   return phase !== undefined && terminal.has(phase);
 }
 
-/** Field selector of the Runs that have not ended: what has ended leaves such a watch, and with it the memory of its reader. */
+/** A field selector for unfinished Runs. Finished Runs drop out of the watch, which frees the watcher's memory. */
 export const unfinishedRuns = runPhases
   .filter(isTerminal)
   .map((phase) => `status.phase!=${phase}`)
   .join(",");
 
 /**
- * Logical capacity that a Run takes: its requests, and `runs: 1` unless it says otherwise. `undefined` when a request is no
- * whole number: such a Run can never be placed (InvalidResources).
+ * Returns the logical capacity that a Run uses: its requests, with `runs: 1` by default. Returns `undefined` if a request is not
+ * an integer. Such a Run can never be scheduled (InvalidResources).
  */
 export function requestsOf(spec: Pick<RunSpec, "resources">): Amounts | undefined {
   return wholeNumbers({ runs: 1, ...spec.resources?.requests });
 }
 
-/** Longest time of one attempt in milliseconds; `undefined` means no limit. */
+/** Returns the timeout of one attempt in milliseconds, or `undefined` if there is no limit. */
 export function timeoutOf(spec: Pick<RunSpec, "timeout">): number | undefined {
   return parseDuration(spec.timeout);
 }
 
-/** How the Run executes; `task` when the spec does not say. */
+/** Returns the Run's execution mode, which defaults to `task`. */
 export function modeOf(spec: Pick<RunSpec, "mode">): "task" | "function" | "session" {
   if (spec.mode?.session !== undefined) return "session";
   return spec.mode?.function === undefined ? "task" : "function";
@@ -44,11 +44,11 @@ export interface Retry {
   readonly maxAttempts: number;
   /** Delay before the second attempt in milliseconds. */
   readonly backoffMs: number;
-  /** Reasons that are retried; empty means all that can be. */
+  /** The reasons to retry. If empty, all retryable reasons are retried. */
   readonly reasons: readonly RunFailureReason[];
 }
 
-/** Delay before the second attempt when the policy does not say, and the most that any delay grows to. */
+/** The default delay before the second attempt, and the maximum delay. */
 export const defaultBackoffMs = 1000;
 export const maxBackoffMs = 60_000;
 
@@ -69,7 +69,7 @@ export function isRetried(retry: Retry, attempt: number, reason: RunFailureReaso
   return retry.reasons.length === 0 || names.some((name) => retry.reasons.includes(name));
 }
 
-/** A policy that names the wider reason means the narrower one, too. */
+/** A policy that lists the general reason also covers the more specific reason. */
 const kindOf: Partial<Record<RunFailureReason, readonly RunFailureReason[]>> = {
   OutOfMemory: ["ExitNonZero", "AttemptLost"],
   PodOutOfMemory: ["AttemptLost"],

@@ -2,17 +2,17 @@ import { parseDuration } from "./duration.ts";
 import type { RuntimeSpec } from "./kinds/runtime.ts";
 import { type Amounts, wholeNumbers } from "./quantity.ts";
 
-/** What a Runtime's spec means after defaults. */
+/** Accessors for a Runtime's spec, with defaults applied. */
 
-/** Runs that one Pod holds when the Runtime does not say. */
+/** The default number of concurrent Runs per Pod. */
 export const defaultRuns = 2;
 
-/** Longest time that a Pod being replaced keeps its work when the Runtime does not say: five minutes. */
+/** The default drain timeout: five minutes. */
 export const defaultDrainMs = 300_000;
 
 /**
- * Logical capacity of each Pod: what the spec lists, and `runs: 2` unless it says otherwise. `undefined` when an amount is
- * no whole number (admission refuses it).
+ * Returns the logical capacity of each Pod, with `runs: 2` by default. Returns `undefined` if an amount is not an integer, which
+ * admission rejects.
  */
 export function capacityOf(spec: Pick<RuntimeSpec, "capacity">): Amounts | undefined {
   return wholeNumbers({ runs: defaultRuns, ...spec.capacity?.resources });
@@ -28,11 +28,14 @@ export function drainTimeoutOf(spec: Pick<RuntimeSpec, "drain">): number {
   return parseDuration(spec.drain?.timeout) ?? defaultDrainMs;
 }
 
-/** Room for kept logs in the store of a Runtime, in bytes; 0 when it keeps none. The default leaves most of a small claim to artifacts. */
+/**
+ * Returns the space for stored logs in a Runtime's artifact store, in bytes, or 0 if logs are not stored. The default leaves most
+ * of a small claim for artifacts.
+ */
 export const logBudgetOf = ({ artifactStore }: RuntimeSpec): number =>
   artifactStore === undefined ? 0 : (artifactStore.logBudgetBytes ?? 256 * 1024 * 1024);
 
-/** How many isolated Pods wait for a Run, and how many there are at most. By default each warm one has room for its successor. */
+/** Returns the number of warm isolated Pods and the maximum number. The default maximum allows a replacement for each warm Pod. */
 export function isolatedPodsOf(spec: Pick<RuntimeSpec, "isolatedPods" | "replicas">): { warm: number; max: number } {
   const { warm = 0, max = replicasOf(spec) + 2 * warm } = spec.isolatedPods ?? {};
   return { warm, max };

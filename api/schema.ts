@@ -1,6 +1,6 @@
 /**
- * The few schema forms that our kinds are built from. Every one of them is at once a TypeBox type (so that
- * TypeScript types follow from it) and a node of a Kubernetes structural schema (so that the CRD is the same text).
+ * The building blocks of the kinds' schemas. Each is both a TypeBox type, from which the TypeScript types are derived, and a node
+ * of a Kubernetes structural schema, from which the CRD is generated.
  */
 import { type SchemaOptions, type Static, type TSchema, type TUnsafe, Type } from "@sinclair/typebox";
 import { maxConditionMessageLength } from "./text.ts";
@@ -49,7 +49,7 @@ export function Quantity(options: SchemaOptions = {}): TUnsafe<number | string> 
   });
 }
 
-/** A list whose items are told apart by `keys`. */
+/** A list whose items are identified by `keys`. */
 export function ListMap<T extends TSchema>(item: T, keys: readonly string[], options: SchemaOptions = {}) {
   return Type.Array(item, { ...options, "x-kubernetes-list-type": "map", "x-kubernetes-list-map-keys": [...keys] });
 }
@@ -82,7 +82,7 @@ export const Duration = (description: string) =>
 export const ObjectName = (description: string) =>
   Type.String({ description, minLength: 1, maxLength: 253, pattern: patterns.subdomain });
 
-/** A key of a Secret or ConfigMap: also the name of a file, so never `..` nor what begins with it. */
+/** A key of a Secret or ConfigMap. It is also used as a file name, so it must not begin with `..`. */
 export const DataKey = (description: string) =>
   Type.String({ description, minLength: 1, maxLength: 253, pattern: patterns.dataKey });
 
@@ -91,17 +91,17 @@ export const LabelName = (description: string) =>
   Type.String({ description, minLength: 1, maxLength: 63, pattern: patterns.label });
 
 /**
- * A path below a directory: no leading `/`, no empty, `.` or `..` segment. RE2 has no look-ahead, so the reserved
- * directory `.kruntimes` is refused by admission and not by this pattern.
+ * A relative path without a leading `/` and without empty, `.` or `..` segments. RE2 has no lookahead, so admission rejects the
+ * reserved directory `.kruntimes` instead of this pattern.
  */
 export const RelativePath = (description: string) =>
   Type.String({ description, minLength: 1, maxLength: 4096, pattern: patterns.relativePath });
 
-/** A {@link RelativePath} that people write, so it may start with `./`. */
+/** A user-supplied {@link RelativePath}, which may start with `./`. */
 export const WorkingPath = (description: string) =>
   Type.String({ description, minLength: 1, maxLength: 4096, pattern: patterns.workingPath });
 
-/** The conditions of a status, told apart by type. */
+/** The conditions of a status, keyed by type. */
 export const Conditions = () =>
   ListMap(
     Type.Object({
@@ -137,14 +137,14 @@ export function immutable(...fields: readonly string[]): CelRule[] {
   }));
 }
 
-/** The bound of a text, list or map as its schema has it, for code that has to keep it. */
+/** Returns the size limit in the schema of a string, list or map, for code that must respect it. */
 export function boundOf({ maxLength, maxItems, maxProperties }: TSchema): number {
   const bound: unknown = maxLength ?? maxItems ?? maxProperties;
   if (typeof bound !== "number") throw new RangeError("the schema has no bound");
   return bound;
 }
 
-/** What a refusal is about; see causes.ts. */
+/** The causes of a rejected request. See causes.ts. */
 export const Causes = () =>
   Type.Optional(
     AtomicList(

@@ -15,14 +15,14 @@ export const sessionPath = (namespace: string, run: string): string =>
 
 /** Largest message in bytes; bytes of files and input come in as many as it takes. */
 export const maxSessionMessageBytes = 1024 * 1024;
-/** Bytes that one message carries at most when it is ours. */
+/** The maximum number of payload bytes that kruntimes sends in one message. */
 export const sessionChunkBytes = 64 * 1024;
 
 /** Why a server closes the connection (RFC 6455 leaves 4000 to 4999 to applications). */
 export const sessionCloseCodes = {
   /** The session has ended. */
   ended: 4000,
-  /** A message that cannot be read; the reason says why. */
+  /** A message could not be parsed. The close reason has the details. */
   malformed: 4001,
   /** A message was larger than {@link maxSessionMessageBytes}. */
   tooLarge: 1009,
@@ -42,7 +42,7 @@ export interface CommandOperation {
   readonly shell?: string;
   /** A path inside the session. The default is the working directory of the session. */
   readonly directory?: string;
-  /** Variables on top of those of the Run. */
+  /** Environment variables in addition to the Run's variables. */
   readonly env?: Readonly<Record<string, string>>;
   /** Standard input comes by `input` messages. */
   readonly input?: boolean;
@@ -54,12 +54,15 @@ export interface CommandOperation {
   readonly timeoutMs?: number;
 }
 
-/** What a session does. Exactly one member. docs/session-files.md has the rules for paths. */
+/** An operation in a session. Exactly one field must be set. See docs/session-files.md for the rules on paths. */
 export interface SessionOperation {
   readonly command?: CommandOperation;
   /** Its bytes come as output. */
   readonly readFile?: { readonly path: string; readonly offset?: number; readonly length?: number };
-  /** Its bytes come by `input` messages; readers see the old or the new file, never a part. `append` adds them to what is there. */
+  /**
+   * The contents arrive in `input` messages. Readers see either the old or the new file, never a partial file. With `append`, the
+   * contents are added to the existing file.
+   */
   readonly writeFile?: { readonly path: string; readonly mode?: number; readonly append?: boolean };
   readonly listFiles?: { readonly path: string; readonly limit?: number; readonly after?: string };
   readonly makeDirectory?: { readonly path: string };
@@ -72,11 +75,11 @@ export interface SessionOperation {
 
 export type ClientMessage =
   /**
-   * Begins an operation, or goes on with it after a new connection: the id is the idempotency key, so what is sent again never
-   * runs twice. `after` is the last event that the client has.
+   * Starts an operation, or resumes it after a reconnect. The ID is an idempotency key, so a resent operation never runs twice.
+   * `after` is the last event that the client received.
    */
   | { readonly type: "send"; readonly id: string; readonly operation: SessionOperation; readonly after?: number }
-  /** Goes on with an operation whose content the client does not know. */
+  /** Attaches to an existing operation without resending it. */
   | { readonly type: "attach"; readonly id: string; readonly after?: number }
   /** More input (in the bytes of the message), `offset` bytes after its beginning. */
   | { readonly type: "input"; readonly id: string; readonly offset: number; readonly end?: boolean }
@@ -100,21 +103,21 @@ export interface SessionFile {
   readonly validName?: false;
 }
 
-/** How an operation ended well. */
+/** The result of a successful operation. */
 export interface SessionResult {
-  /** Of a command; 128 and the number of the signal where one ended it. */
+  /** The exit code of a command, or 128 plus the signal number if a signal killed it. */
   readonly exitCode?: number;
   readonly signal?: string;
-  /** For people: that memory ran out, for example. */
+  /** Human-readable details, for example that memory ran out. */
   readonly message?: string;
   readonly files?: readonly SessionFile[];
   /** There are more files. Pass this value as `after` to get the next page. */
   readonly next?: string;
-  /** Of a file that was read: all of it. */
+  /** The total size of a file that was read. */
   readonly sizeBytes?: number;
 }
 
-/** Why an operation did not end well. */
+/** The reason why an operation failed. */
 export type SessionFailure =
   /** The request makes no sense. */
   | "Invalid"
@@ -126,13 +129,13 @@ export type SessionFailure =
   | "Cancelled"
   /** The same id was used for something else. */
   | "Conflict"
-  /** It was done before, and its events are not kept any more; it did not run again. */
+  /** The operation already finished and its events have been discarded. It was not run again. */
   | "AlreadyDone"
   | "NotFound"
   | "AlreadyExists"
-  /** A file could not be read or written; the message says why. */
+  /** A file could not be read or written. The message has the details. */
   | "FileFailed"
-  /** The program could not be started, or nobody knows what became of it. */
+  /** The program could not be started, or its outcome is unknown. */
   | "Lost";
 
 export type ServerMessage =
@@ -158,7 +161,7 @@ export interface OperationInfo {
   readonly state: "Waiting" | "Running" | "Done";
   readonly terminal: boolean;
   readonly background?: boolean;
-  /** The command, for people. */
+  /** The command, for display. */
   readonly text: string;
 }
 
@@ -175,7 +178,7 @@ export interface Decoded<T> {
   readonly data: Buffer;
 }
 
-/** @throws SyntaxError when the first line is no JSON */
+/** @throws SyntaxError if the first line is not JSON */
 export function decodeMessage<T extends { readonly type: string }>(bytes: Buffer): Decoded<T> {
   const end = bytes.indexOf(lineFeed);
   const head = end < 0 ? bytes : bytes.subarray(0, end);

@@ -1,4 +1,4 @@
-/** How much output of a background command is kept while nobody reads it. The agent and the client apply the same rule. */
+/** Limits the unread output that is kept for a background command. The agent and the client apply the same rule. */
 
 /** Below the 256 KiB at which the executor pauses a command, by at least one event. */
 const highWaterBytes = 192 * 1024;

@@ -1,8 +1,8 @@
 import type { ObjectMeta } from "./meta.ts";
 
 /**
- * The object with a status that was computed from its current generation: `observedGeneration` tells readers whether
- * the status answers the spec that they see (Kubernetes API conventions).
+ * Returns the object with a new status, and sets `observedGeneration` so that readers can check whether the status reflects the
+ * current spec (Kubernetes API conventions).
  */
 export function withStatus<T extends { readonly metadata: ObjectMeta }, S extends object>(
   object: T,

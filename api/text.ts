@@ -7,6 +7,6 @@ export const maxConditionMessageLength = 32768;
 /** A message that fits its field: its beginning, with a mark when something was cut off. */
 export function clip(message: string, length = maxMessageLength): string {
   if (message.length <= length) return message;
-  // Not between the two halves of a surrogate pair: the API server refuses text that is no UTF-8.
+  // Never split a surrogate pair, because the API server rejects invalid UTF-8.
   return `${message.slice(0, length - 1).replace(/[\uD800-\uDBFF]$/, "")}…`;
 }

@@ -11,8 +11,8 @@ export function timestamp(epochMs: number): string {
 }
 
 /**
- * Milliseconds since the epoch, with a fraction for microseconds, of an RFC 3339 time. Absent text gives `undefined`, and so
- * does text that is no such time (the API server refuses it in fields of format `date-time`).
+ * Parses an RFC 3339 time into milliseconds since the epoch, with microseconds as a fraction. Returns `undefined` for a missing
+ * or invalid time. The API server rejects invalid times in `date-time` fields.
  */
 export function parseTime(text: string | undefined): number | undefined {
   const match = text === undefined ? null : form.exec(text);

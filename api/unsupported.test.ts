@@ -35,7 +35,7 @@ test.each(unsupportedEntries.map((entry) => [`${entry.kind} ${entry.path}`, entr
   },
 );
 
-test("a value that is honoured is not refused", () => {
+test("a supported value is not rejected", () => {
   const run = {
     metadata: { uid: "uid", name: "a" },
     spec: { runtime: "bash", termination: { mode: "Immediate" }, mode: { task: {} } },
@@ -57,13 +57,13 @@ test("the path names the very job and step", () => {
   ]);
 });
 
-test("a change of a refused value is refused, though it was there before", () => {
+test("changing an existing unsupported value is rejected", () => {
   const of = (description: string) => ({ metadata: { uid: "uid", name: "a" }, spec: { description, jobs: {} } });
   expect(newlyUnsupported("Workflow", of("x"), of("y"))).toHaveLength(1);
   expect(newlyUnsupported("Workflow", of("y"), of("y"))).toEqual([]);
 });
 
-test("every key that is declared only to be refused has an entry", () => {
+test("every key that is declared only to be rejected has an entry", () => {
   const declared = Object.entries(kinds).flatMap(([kind, { spec }]) =>
     refusedFields(structural(spec), "spec").map((path) => `${kind} ${path}`),
   );

@@ -1,6 +1,6 @@
 /**
- * What the API already has room for, but no code honours yet, and what people write out of habit from elsewhere. It is refused at
- * creation, so that nothing is accepted and then ignored. An entry goes away with the change that honours the field.
+ * Fields that the API declares but does not implement yet, and fields that users bring from other systems. They are rejected at
+ * creation, so that nothing is accepted and then ignored. Remove an entry when you implement its field.
  */
 import type { Kind } from "./crd/kinds.ts";
 import { type FieldError, fieldPath, type PathSegment } from "./field-error.ts";
@@ -29,7 +29,7 @@ export function unsupported(kind: Kind, object: KubeObject): FieldError[] {
     .flatMap((entry) => found(entry, object).map(({ path }) => toFieldError(entry, path)));
 }
 
-/** The same for a change: what stood there before with the same value is left alone, so that old objects stay editable. */
+/** Checks an update. A field whose value has not changed is allowed, so that existing objects can still be edited. */
 export function newlyUnsupported(kind: Kind, old: KubeObject, object: KubeObject): FieldError[] {
   return unsupportedEntries
     .filter((entry) => entry.kind === kind)
@@ -46,11 +46,11 @@ interface Found {
   readonly value: unknown;
 }
 
-/** The places that the pattern of an entry matches and where its condition holds. */
+/** Returns the fields that match an entry's path and satisfy its condition. */
 function found(entry: Unsupported, object: KubeObject): Found[] {
-  let places: Found[] = [{ path: [], value: object }];
-  for (const segment of entry.path.split(".")) places = places.flatMap((place) => step(place, segment));
-  return places.filter(({ value }) => value !== undefined && (entry.when?.(value) ?? true));
+  let matches: Found[] = [{ path: [], value: object }];
+  for (const segment of entry.path.split(".")) matches = matches.flatMap((match) => step(match, segment));
+  return matches.filter(({ value }) => value !== undefined && (entry.when?.(value) ?? true));
 }
 
 function step({ path, value }: Found, segment: string): Found[] {

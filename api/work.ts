@@ -1,4 +1,4 @@
-/** Work that says where it may be interrupted: it yields there. */
+/** An interruptible computation. It yields wherever it can be interrupted. */
 export type Work<T> = Generator<void, T>;
 
 /** Does it at one go. */

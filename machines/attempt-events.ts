@@ -2,50 +2,50 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunFailureReason } from "#api/reasons.ts";
 import type { AttemptOutcome } from "./attempt-outcome.ts";
 
-/** Every event is the agent's: the answer to an effect, the executor's word, or what it sees of the Run. */
+/** The agent sends every event. An event is the result of an effect, a report from the executor, or a change to the Run. */
 export type AttemptEvent =
-  /** The Pod has room and no removal of its workspace is under way. */
+  /** The Pod has capacity, and the Run's workspace is not being removed. */
   | { type: "ADMIT" }
-  /** The Pod has no room, or takes no new work: the Run is placed again. */
+  /** The Pod is full or is not accepting new work, so the Run is rescheduled. */
   | { type: "REFUSE"; message: string }
   /**
-   * The agent has restarted and found the Run Running here; `execution` is what the executor says of it. If the
-   * executor's record says that the program was killed, CANCEL or TIMEOUT come before its EXIT: that was why.
+   * The agent restarted and found the Run in the Running phase on this Pod. `execution` is the executor's view of the attempt. If
+   * the executor recorded that it killed the program, CANCEL or TIMEOUT is sent before EXIT to supply the reason.
    */
   | { type: "RESUME"; execution: "Known" | "NeverStarted" | "Lost" }
   /** The claim is stored. */
   | { type: "CLAIMED" }
-  /** Directory and source are in place. */
+  /** The directory and the source are ready. */
   | { type: "PREPARED" }
-  /** Artifact inputs are in place. */
+  /** The artifact inputs are ready. */
   | { type: "STAGED" }
   /** The executor has started the program. */
   | { type: "STARTED" }
-  /** The program has ended and nothing of its process group is left; `message` says more (a signal, its last words). */
+  /** The program and its whole process group have exited. `message` adds details, such as a signal or the last output. */
   | { type: "EXIT"; exitCode: number; message?: string; outOfMemory?: boolean }
   /** The outputs are read; `artifacts` is how many files wait to be stored. */
   | { type: "COLLECTED"; outputs: Record<string, string>; artifacts: number }
   | { type: "UPLOADED"; artifactRefs: ArtifactRef[] }
-  /** The effect under way failed, or the executor does not know the attempt any more (AttemptLost). */
+  /** The current effect failed, or the executor lost track of the attempt (AttemptLost). */
   | { type: "FAILED"; reason: RunFailureReason; message: string }
   /** startTime + spec.timeout has passed. */
   | { type: "TIMEOUT"; message: string }
   /** Termination of the Run was asked for. */
   | { type: "CANCEL"; message: string }
-  /** The Run is deleted, ended, or assigned elsewhere (Pod UID or epoch differ): nothing may be written any more. */
+  /** The Run was deleted, finished or reassigned (its Pod UID or epoch differs), so the agent must not write its status. */
   | { type: "FENCED" }
-  /** Nothing of the attempt is at work any more. */
+  /** All processes of the attempt have exited. */
   | { type: "GONE" }
   /** The outcome is stored. */
   | { type: "REPORTED" };
 
-/** What the agent has to do; each is idempotent for (Run UID, attempt) and answered by the event named. */
+/** The effects that the agent executes. Each is idempotent per (Run UID, attempt) and results in one of the listed events. */
 export type AttemptEffect =
   /** Write `Running` on the resourceVersion seen: CLAIMED, or FENCED when the race is lost. */
   | { type: "claim" }
   /** Make the directories, fetch the source: PREPARED or FAILED. */
   | { type: "prepare" }
-  /** Put the artifact inputs in place: STAGED or FAILED. */
+  /** Download the artifact inputs: STAGED or FAILED. */
   | { type: "stage" }
   /** Execute on the executor, by (Run UID, attempt): STARTED or FAILED; EXIT follows from its stream. */
   | { type: "start" }
@@ -53,9 +53,9 @@ export type AttemptEffect =
   | { type: "collect" }
   /** Store the artifacts; bounded by the attempt's deadline: UPLOADED or FAILED. */
   | { type: "upload" }
-  /** Abort the effect under way and kill every process of the attempt: GONE once nothing is left. */
+  /** Abort the current effect and kill every process of the attempt: GONE once all have exited. */
   | { type: "kill" }
-  /** Write the outcome as the Run's status: REPORTED, or FENCED when the Run is not ours any more. */
+  /** Write the outcome to the Run's status: REPORTED, or FENCED if the Run is no longer assigned to this Pod. */
   | { type: "report"; outcome: AttemptOutcome }
   /** Remove the Run's own files from the Pod. */
   | { type: "cleanup" }

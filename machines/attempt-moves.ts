@@ -1,4 +1,4 @@
-/** What the transitions of an attempt keep in mind. */
+/** The context updates that the transitions of an attempt make. */
 import type { AttemptEvent } from "./attempt-events.ts";
 import {
   type AttemptOutcome,
@@ -13,7 +13,7 @@ import {
 export interface AttemptContext {
   /** Read after a good exit, reported with the artifacts. */
   outputs?: Record<string, string> | undefined;
-  /** What the Run will be told; absent as long as that is open, or when it must not be told anything any more. */
+  /** The outcome to report. Absent while it is undecided, or if the agent must not report anything. */
   outcome?: AttemptOutcome | undefined;
 }
 
@@ -33,7 +33,7 @@ export const succeedWithArtifacts: Move<"UPLOADED"> = ({ outputs = {} }, { artif
   outcome: success(outputs, artifactRefs),
 });
 
-/** The program has ended well; what it left is at fault. */
+/** The program succeeded, but its results are invalid. */
 export const failToCollect: Move<"FAILED"> = (_, event) => ({ outcome: { ...failure(event), exitCode: 0 } });
 export const failToUpload: Move<"FAILED"> = ({ outputs = {} }, event) => ({
   outcome: withOutputs({ ...failure(event), exitCode: 0 }, outputs),

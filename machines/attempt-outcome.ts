@@ -5,14 +5,17 @@ import type { RunEvent } from "./run.ts";
 
 type Outputs = Record<string, string>;
 
-/** How an attempt ends; the agent turns it into the Run event of the same meaning. */
+/** The outcome of an attempt. The agent converts it to the corresponding Run event. */
 export type AttemptOutcome =
   | { kind: "Succeeded"; exitCode: number; outputs: Outputs; artifactRefs: ArtifactRef[] }
   | { kind: "Failed"; reason: RunFailureReason; message: string; exitCode?: number; outputs?: Outputs }
   | { kind: "Cancelled"; message: string; outputs?: Outputs }
   | { kind: "HandedBack"; message: string };
 
-/** Reported if a report is due and nothing says what: a fault of this chart, and never a success. */
+/**
+ * The fallback if a report is due and no outcome was recorded. That is a bug in the statechart, and must never count as a
+ * success.
+ */
 export const noOutcome: AttemptOutcome = { kind: "Failed", reason: "AttemptLost", message: "the outcome is not known" };
 
 export const executorRestarted: AttemptOutcome = {
@@ -38,12 +41,12 @@ export function success(outputs: Outputs, artifactRefs: ArtifactRef[]): AttemptO
   return { kind: "Succeeded", exitCode: 0, outputs, artifactRefs };
 }
 
-/** Whether the program was ended from outside in the middle of its work: what it had written until then counts. */
+/** Whether the program was killed while it was running. The outputs that it wrote until then are kept. */
 export function wasCutShort(outcome: AttemptOutcome | undefined): boolean {
   return outcome?.kind === "Cancelled" || (outcome?.kind === "Failed" && outcome.reason === "Timeout");
 }
 
-/** An end without success, with what the program had written before it. */
+/** Adds the outputs that the program wrote to an unsuccessful outcome. */
 export function withOutputs(outcome: AttemptOutcome | undefined, outputs: Outputs): AttemptOutcome | undefined {
   return outcome?.kind === "Failed" || outcome?.kind === "Cancelled" ? { ...outcome, outputs } : outcome;
 }
@@ -55,7 +58,7 @@ export function withoutOutputs(outcome: AttemptOutcome | undefined, why: string)
   return { ...rest, message: `${outcome.message}; its outputs were not recorded: ${why}` };
 }
 
-/** The Run event that tells an outcome. */
+/** Returns the Run event that reports an outcome. */
 export function outcomeEvent(outcome: AttemptOutcome, retry: Retry, now: number): RunEvent {
   switch (outcome.kind) {
     case "Succeeded": {

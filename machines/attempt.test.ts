@@ -29,7 +29,7 @@ function way(...events: AttemptEvent[]): string[] {
 const atWork = ["Claiming claim", "Preparing prepare", "Staging stage", "Starting start"];
 const begun: AttemptEvent[] = [{ type: "ADMIT" }, { type: "CLAIMED" }, { type: "PREPARED" }, { type: "STAGED" }];
 
-test("an attempt goes its way, and the executor forgets after the report", () => {
+test("a successful attempt runs to completion, and the executor releases it after the report", () => {
   const events: AttemptEvent[] = [
     ...begun,
     { type: "STARTED" },
@@ -259,7 +259,7 @@ test.each(Object.entries(outcomes))("%s", (_, { outcome, want }) => {
   expect(outcomeEvent(outcome, retry, 7)).toEqual(want);
 });
 
-test("an exit that failed tells its code, what the executor adds, and what the program wrote", () => {
+test("a failed exit reports its code, the executor's details and the program's outputs", () => {
   const executing = attemptMachine.resolveState({ value: "Executing", context: {} });
   const exited = step(attemptMachine, executing, { type: "EXIT", exitCode: 137, message: "killed by SIGKILL" });
   const outputs = { tests: "3" };

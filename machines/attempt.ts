@@ -35,9 +35,9 @@ const base = setup({
     neverStarted: (_, { execution }: { execution: string }) => execution === "NeverStarted",
     exitedWell: (_, { exitCode }: { exitCode: number }) => exitCode === 0,
     leftArtifacts: (_, { artifacts }: { artifacts: number }) => artifacts > 0,
-    /** The Run must be told that its program was ended in the middle of its work. */
+    /** The outcome to report is that the program was killed while it was running. */
     wasCutShort: ({ context }) => wasCutShort(context.outcome),
-    /** There is an outcome that the Run must be told. */
+    /** There is an outcome to report. */
     hasOutcome: ({ context }) => context.outcome !== undefined,
   },
 });
@@ -353,8 +353,8 @@ const chart = base.createStateConfig({
 });
 
 /**
- * One attempt of a Run on its Pod. The agent executes effects and feeds their answers back; it decides nothing. The
- * chart has no status of its own: after a restart, {@link newAttempt} and RESUME find the place again.
+ * One attempt of a Run on its Pod. The agent executes the effects and sends their results back, but makes no decisions. The
+ * statechart has no stored status. After a restart, {@link newAttempt} and RESUME recover its state.
  */
 export const attemptMachine = base.createMachine({
   id: "attempt",
@@ -373,16 +373,16 @@ export function newAttempt(): AttemptSnapshot {
 }
 
 /**
- * The first event after a restart of the agent, for a Run that it owns; none when the Run is only Scheduled.
- * @param listed whether the executor's List has (Run UID, attempt), at work or ended.
- * @param executorBootTime milliseconds since the epoch; agent and executor share the clock of their Pod.
+ * Returns the first event for a Run that the agent owns after a restart, or none if the Run is only Scheduled.
+ * @param listed whether the executor's List includes (Run UID, attempt), either running or finished.
+ * @param executorBootTime milliseconds since the epoch. The agent and the executor share their Pod's clock.
  */
 export function resumption(run: RunStatus, listed: boolean, executorBootTime: number): AttemptEvent | undefined {
   const serves = run.phase === "Ready" || run.phase === "Finalizing";
   if (run.phase !== "Running" && !serves) return undefined;
   const claimed = parseTime(run.startTime);
   const wasThere = claimed !== undefined && executorBootTime <= claimed;
-  // A session or function is in place as long as the executor is the one that it began with, whatever it runs now.
+  // A session or function is intact as long as the executor has not restarted, whether or not a program is running.
   if (serves ? wasThere : listed) return { type: "RESUME", execution: "Known" };
   if (serves) return { type: "RESUME", execution: "Lost" };
   return { type: "RESUME", execution: wasThere ? "NeverStarted" : "Lost" };

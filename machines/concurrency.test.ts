@@ -11,11 +11,11 @@ const after = (...events: ConcurrencyEvent[]) =>
     ),
   );
 
-test("whose turn has come says no longer whom it waited for", () => {
+test("a member whose turn has come no longer reports what it waited for", () => {
   expect(after({ type: "WAIT", message: "for a" }, { type: "PROCEED" })).toEqual({ ...joined, phase: "InProgress" });
 });
 
-test("who has lost its place does not get it back when the other one leaves", () => {
+test("a superseded member stays cancelled when the newer member leaves", () => {
   expect(after({ type: "SUPERSEDE", message: "by b" }, { type: "PROCEED" })).toMatchObject({
     phase: "Cancelled",
     message: "by b",

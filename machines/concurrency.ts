@@ -11,7 +11,7 @@ export type ConcurrencyEvent =
   | { type: "WAIT"; message: string }
   /** It is the first of its group. */
   | { type: "PROCEED" }
-  /** A later one takes its place. */
+  /** A newer member replaces this one. */
   | { type: "SUPERSEDE"; message: string };
 
 type Fields = Omit<ConcurrencyStatus, "phase">;
@@ -19,7 +19,7 @@ type Fields = Omit<ConcurrencyStatus, "phase">;
 const say = (fields: Fields, { message }: { message: string }): Fields => ({ ...fields, message: clip(message) });
 const proceed = ({ message: _, ...fields }: Fields): Fields => fields;
 
-/** The place of a WorkflowRun, or of a job, in its concurrency group. */
+/** The state of a WorkflowRun or a job in its concurrency group. */
 export const concurrencyMachine = setup({
   types: {
     context: {} as { status: Fields },
@@ -80,7 +80,7 @@ export const concurrencyMachine = setup({
   },
 });
 
-/** How its state is stored. */
+/** Converts between the statechart's state and the stored status. */
 export const { restore: restoreConcurrency, toStatus: concurrencyStatus } = stored(
   concurrencyMachine,
   ConcurrencyStatus,

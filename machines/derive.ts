@@ -1,21 +1,21 @@
 /**
- * Group state is derived, never edited: what the steps of a job amount to, and what the jobs of a workflow amount to.
- * The derivation yields the event for the group's own machine, so a group cannot say one thing and its members another.
+ * The state of a job is derived from its steps, and the state of a workflow from its jobs. The derivation produces the event for
+ * the parent's statechart, so a parent cannot contradict its members.
  */
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
 
-/** A step or job whose child is at work, or was asked to end and has not. */
+/** Whether a step or job is running, suspended or still stopping. */
 export function isActive(member: { readonly phase: StepStatus["phase"] | JobStatus["phase"] }): boolean {
   return member.phase === "Running" || member.phase === "Suspended" || member.phase === "Stopping";
 }
 
-/** A step or job that ended without doing what it was there for, where that counts. */
+/** Whether a step or job was cancelled, or failed without `continue-on-error`. */
 export function isBad(member: Pick<StepStatus | JobStatus, "phase" | "continued">): boolean {
   return member.phase === "Cancelled" || (member.phase === "Failed" && member.continued !== true);
 }
 
-/** What the members of a group amount to: `Open` as long as something is at work or still to be started. */
+/** The combined outcome of a group's members. It is `Open` while any member is active or has yet to start. */
 export type Sum = "Open" | "Succeeded" | "Failed";
 
 /** After a bad step come those that clean up, and the others are skipped by their conditions: all must have ended. */
@@ -23,7 +23,7 @@ export function sumOfSteps(steps: readonly StepStatus[]): Sum {
   return sum(steps);
 }
 
-/** Jobs are independent: the run goes on with the others after one failed, so all must have ended. */
+/** Jobs are independent. The run continues after one job fails, so all jobs must have finished. */
 export function sumOfJobs(jobs: readonly JobStatus[]): Sum {
   return sum(jobs);
 }
@@ -33,7 +33,7 @@ function sum(members: readonly (StepStatus | JobStatus)[]): Sum {
   return members.some(isBad) ? "Failed" : "Succeeded";
 }
 
-/** Whether another step of the job may still have to be started and none is at work: from then on it needs its workspace. */
+/** Whether no step is active and another step may still start, which requires the job's workspace. */
 export function mustStartAnother(steps: readonly StepStatus[]): boolean {
   return !steps.some(isActive) && steps.some((step) => step.phase === "Waiting");
 }

@@ -1,6 +1,6 @@
 /**
- * All statecharts, listed once. Documents, transition rules and generated tests loop over this list, so a chart that
- * is not in it has none of them.
+ * The list of all statecharts. Documentation, transition rules and generated tests iterate over it, so a statechart that is
+ * missing here gets none of them.
  */
 
 import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
@@ -24,11 +24,11 @@ import { restoreStepGate, stepGateMachine, stepGateStatus } from "./step-gate.ts
 import { restoreWorkflowAction, workflowActionMachine, workflowActionStatus } from "./workflow-action.ts";
 import { restoreWorkflowRun, workflowRunMachine, workflowRunStatus } from "./workflow-run.ts";
 
-/** How the state of a chart is stored. */
+/** Describes how the state of a statechart is stored. */
 export interface Persistence {
   /** Kind whose status holds it. */
   readonly kind: Kind;
-  /** Where in `status` of that kind; empty when it is the status itself. */
+  /** The path within the kind's `status`. Empty for the status itself. */
   readonly path: string;
   restore(status: unknown): AnyMachineSnapshot;
   toStatus(snapshot: AnyMachineSnapshot): object;
@@ -39,7 +39,7 @@ export interface Lifecycle {
   readonly machine: AnyStateMachine;
   /** Before its first event. */
   initial(): AnyMachineSnapshot;
-  /** Absent for a chart that lives in the memory of one process only. */
+  /** Absent for a statechart that only exists in the memory of one process. */
   readonly persistence?: Persistence;
 }
 
@@ -134,7 +134,7 @@ export const lifecycles: readonly Lifecycle[] = [
   },
 ];
 
-/** The chart of that name. */
+/** Returns the statechart with the given name. */
 export function lifecycle(name: string): Lifecycle {
   const found = lifecycles.find((each) => each.name === name);
   if (found === undefined)
@@ -144,7 +144,7 @@ export function lifecycle(name: string): Lifecycle {
   return found;
 }
 
-/** The charts whose state is the phase of a kind. Each gets a rule in its CRD, and a policy on who may write what. */
+/** The statecharts whose state is the phase of a kind. Each gets a CRD rule, and a policy that restricts its writers. */
 export const kindCharts = lifecycles.flatMap((chart) =>
   chart.persistence?.path === "" ? [{ ...chart, kind: chart.persistence.kind }] : [],
 );

@@ -7,21 +7,23 @@ import { write } from "./lib/write.ts";
 import { type CannotStartReason, cannotStartReasons } from "./step-status.ts";
 import { neverBegins } from "./work/turn.ts";
 
-/** Why a job with a matrix failed: what its instance says, if that tells more than that it did. */
+/** The reasons why a matrix job fails. The job takes its instance's reason if that is more specific than JobFailed. */
 export const instanceFailedReasons = ["JobFailed", "WorkspaceLost", ...cannotStartReasons] as const;
 export type InstanceFailedReason = (typeof instanceFailedReasons)[number];
 
 /** `now` is milliseconds since the epoch everywhere; the workflow-run controller fires every event. */
 export type JobMatrixEvent =
-  /** Every job that it needs ended, its `if` holds, and the values of its matrix are known; `former` are not among them any more. */
+  /**
+   * The jobs in `needs` have finished, `if` is true, and the matrix is known. `former` lists instances that are no longer in it.
+   */
   | { type: "EXPAND"; instances: number; former?: FormerInstance[]; now: number }
   /** It is due, and its matrix has no values. */
   | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number }
   /** It will never run. */
   | { type: "SKIP"; reason: moves.JobSkipReason; message: string; now: number }
-  /** Derived: every instance ended well; `outputs` are theirs, put together. */
+  /** Derived: every instance succeeded. `outputs` are their merged outputs. */
   | { type: "INSTANCES_SUCCEEDED"; outputs?: Record<string, string>; now: number }
-  /** Derived: every instance ended, not all of them well. */
+  /** Derived: every instance finished, and at least one did not succeed. */
   | {
       type: "INSTANCE_FAILED";
       reason: InstanceFailedReason;
@@ -43,7 +45,7 @@ export interface JobMatrixContext {
   status: moves.JobFields;
 }
 
-/** The life of a job with a matrix: the jobs that it stands for are instances, beside it in `status.jobs`. */
+/** The lifecycle of a matrix job. Its instances are separate entries in `status.jobs`. */
 export const jobMatrixMachine = setup({
   types: {
     context: {} as JobMatrixContext,
@@ -102,7 +104,7 @@ export const jobMatrixMachine = setup({
 
 export type JobMatrixSnapshot = SnapshotFrom<typeof jobMatrixMachine>;
 
-/** How its state is stored; without a status the job has not begun. */
+/** Converts between the statechart's state and the stored status. A job without a status has not started. */
 export const { restore: restoreJobMatrix, toStatus: jobMatrixStatus } = stored(jobMatrixMachine, JobStatus, {
   phase: "Waiting",
 });

@@ -8,8 +8,9 @@ import { type CannotStartReason, hasNamesLeft } from "./step-status.ts";
 import { type ChainEvent, chainGuards } from "./work/chain.ts";
 
 /**
- * `now` is milliseconds since the epoch everywhere; the workflow-run controller fires every event. `continued` means: should it fail
- * now, that is no failure of the run, by its `continue-on-error`. `outputs` of a job without success are its own that have a value.
+ * The workflow-run controller sends every event. `now` is milliseconds since the epoch. `continued` is true if
+ * `continue-on-error` would prevent a failure of the job from failing the run. For an unsuccessful job, `outputs` contains the
+ * outputs that have a value.
  */
 export type JobEvent =
   /** Every job that it needs ended, and its `if` holds; `steps` are the names of its steps in order. */
@@ -18,7 +19,7 @@ export type JobEvent =
   | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number }
   /** It will never run. */
   | { type: "SKIP"; reason: moves.JobSkipReason; message: string; now: number }
-  /** There is a place for it under `spec.parallelism`. */
+  /** A slot is free under `spec.parallelism`. */
   | { type: "START"; now: number }
   /** Its steps as their machines left them, and the artifacts of child Runs that succeeded since the last time. */
   | { type: "STEPS"; steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }
@@ -40,7 +41,7 @@ export type JobEvent =
 
 /** The name follows from WorkflowRun UID, job, attempt and collision (`jobWorkspaceName`). */
 export type JobEffect =
-  /** Create the workspace of this attempt; an existing one with our owner reference is the same workspace. */
+  /** Create the workspace for this attempt. An existing workspace with the right owner reference is reused. */
   { type: "createWorkspace"; attempt: number; collision: number };
 
 export interface JobContext {
@@ -48,7 +49,7 @@ export interface JobContext {
   status: moves.JobFields;
 }
 
-/** What the statechart of a job is made of: its events, what they lead to, and what they depend on. */
+/** The events, effects and guards of the job statechart. */
 export const charts = setup({
   types: {
     context: {} as JobContext,
@@ -66,21 +67,21 @@ export const charts = setup({
   },
   guards: {
     ...chainGuards,
-    /** A step, or an artifact, differs from what stands there. */
+    /** A step or an artifact differs from the stored status. */
     stepsChanged: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
       moves.stepsChanged(context.status, event),
-    /** The steps are others than those that stand there, and one of them is a gate that waits. */
+    /** The steps differ from the stored status, and one of them is a waiting gate. */
     aGateWaits: ({ context }, event: { steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }) =>
       moves.stepsChanged(context.status, event) && event.steps.some(({ phase }) => phase === "Suspended"),
-    /** No step is at work, and it was the workflow that wanted the job to end. */
+    /** No step is active, and the workflow asked the job to stop. */
     endedAsAsked: ({ context }) =>
       !(context.status.steps ?? []).some(isActive) && moves.isCancelReason(context.status.reason),
-    /** No step is at work, and it was not the workflow that wanted the job to end. */
+    /** No step is active, and the workflow did not ask the job to stop. */
     mayRepeat: ({ context }) =>
       !(context.status.steps ?? []).some(isActive) && !moves.isCancelReason(context.status.reason),
     /** No step has ended but those that were skipped, so no file can be missed. */
     noStepEnded: ({ context }) => noStepEnded(context.status.steps ?? []),
-    /** The first step is at work, so no file can be missed. */
+    /** The first step is active, so there are no files to lose yet. */
     onlyFirstStepIsActive: ({ context }) =>
       noStepEnded(context.status.steps ?? []) && (context.status.steps ?? []).some(isActive),
     /** No step has ended, and not every name has been tried. */

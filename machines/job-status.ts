@@ -1,4 +1,4 @@
-/** What each move of a job writes: pure functions from the fields before to the fields after. */
+/** The status updates of a job's transitions, as pure functions from the old fields to the new fields. */
 import { jsonEqual } from "#api/json.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import {
@@ -20,15 +20,15 @@ import { cannotStartReasons, type SkipReason, skipReasons } from "./step-status.
 /** A job's status without its phase. */
 export type JobFields = Omit<JobStatus, "phase">;
 
-/** Why a run, and all jobs of it, are asked to end. */
+/** The reasons why a run and all its jobs are asked to stop. */
 export const cancelReasons = ["TimedOut", "Stopped", "Terminated"] as const satisfies readonly Reason[];
 export type CancelReason = (typeof cancelReasons)[number];
 
-/** Why a job is asked to end. */
+/** The reasons why a job is asked to stop. */
 export const jobCancelReasons = [...cancelReasons, "InstanceFailed", "Superseded"] as const satisfies readonly Reason[];
 export type JobCancelReason = (typeof jobCancelReasons)[number];
 
-/** Why a job never runs. */
+/** The reasons why a job is skipped. */
 export const jobSkipReasons = [
   "ConditionNotMet",
   "NeedsNotSucceeded",
@@ -36,11 +36,11 @@ export const jobSkipReasons = [
 ] as const satisfies readonly Reason[];
 export type JobSkipReason = (typeof jobSkipReasons)[number];
 
-/** Why outputs of a job or a workflow that did its work cannot be recorded. */
+/** The reasons why the outputs of a successful job or workflow cannot be recorded. */
 export const outputsFailedReasons = ["ExpressionFailed", "OutputsTooLarge"] as const satisfies readonly Reason[];
 export type OutputsFailedReason = (typeof outputsFailedReasons)[number];
 
-/** When something ends, what it wrote until then, and whether its failure is none for the run. */
+/** The end time, the outputs written until then, and whether `continue-on-error` tolerates a failure. */
 interface End {
   readonly now: number;
   readonly outputs?: Readonly<Record<string, string>>;
@@ -67,7 +67,7 @@ export function start(fields: JobFields, { now }: { now: number }): JobFields {
   return { ...rest, startTime: timestamp(now) };
 }
 
-/** Its instances are known; those that the matrix does not have any more are remembered. */
+/** Records the job's instances, including those that are no longer in the matrix. */
 export function expand(
   { former: _, ...fields }: JobFields,
   event: { instances: number; former?: FormerInstance[]; now: number },
@@ -76,9 +76,9 @@ export function expand(
   return { ...fields, instances, ...(former.length > 0 && { former }), startTime: timestamp(now) };
 }
 
-/** What a job is to say while it waits for its next attempt. */
+/** The status that a job reports while it waits for its next attempt. */
 export interface Repeat {
-  /** How the attempt ended. */
+  /** The reason why the attempt ended. */
   readonly reason: Reason;
   readonly message: string;
   /** The next one begins no earlier: milliseconds since the epoch. */
@@ -86,7 +86,7 @@ export interface Repeat {
   readonly now: number;
 }
 
-/** Everything from the beginning, in another workspace: what the attempt before has left is history, or gone. */
+/** Restarts the job from its first step in a new workspace. The previous attempt is kept only in the history. */
 export function repeat(fields: JobFields, { reason, message, notBefore, now }: Repeat): JobFields {
   const { collision: _collision, artifacts: _artifacts, workflowRunName: _child, ...kept } = fields;
   const { startTime, stopTime: _time, attempt = 1, attempts = [], steps, ...rest } = kept;
@@ -109,10 +109,8 @@ export function repeat(fields: JobFields, { reason, message, notBefore, now }: R
 }
 
 /**
- * Another attempt of a job that has ended, for a run that goes on: a job that has not begun, with the memory of the ones before. What
- * never began has no attempt to remember.
- *
- * @param opened the attempt of the run, and the one of the job: higher than any that its id has had
+ * Resets a finished job for a retried run, and keeps the history of its attempts. A job that never started adds no history.
+ * @param opened the attempt numbers of the run and of the job. The job's number is higher than any that its ID has had.
  */
 export function reopen(job: JobStatus, opened: { runAttempt: number; attempt: number }): JobStatus {
   const { attempt, matrix, former } = job;
@@ -140,7 +138,7 @@ function attemptsOf({ phase, attempt, attempts = [], reason, startTime, completi
   return [...attempts, last].slice(-maxJobAttempts);
 }
 
-/** What is remembered of instances that leave their matrix; those that never began have nothing to remember. */
+/** Returns the history of the instances that leave the matrix. Instances that never started have no history. */
 export function formerInstances(
   before: readonly FormerInstance[] | undefined,
   left: readonly (readonly [id: string, instance: JobStatus])[],
@@ -153,7 +151,7 @@ export function formerInstances(
   return former.length === 0 ? {} : { former };
 }
 
-/** How the attempt ended whose steps have all ended, one of them badly. */
+/** Returns the reason why an attempt failed, once all its steps have finished. */
 export function causeOf(steps: readonly StepStatus[]): { reason: SkipReason; message: string } {
   const bad = steps.find(isBad);
   return { reason: reasonOf(bad?.reason), message: notSucceeded(`step ${bad?.name}`, bad ?? {}) };
@@ -172,7 +170,7 @@ export function setSteps(fields: JobFields, { steps, artifacts = [] }: Steps): J
   return { ...fields, steps, artifacts: { ...fields.artifacts, ...fresh } };
 }
 
-/** Takes the steps over and says what the one at work waits for. */
+/** Records the steps, and reports what the active step is waiting for. */
 export function followSteps(fields: JobFields, event: Steps): JobFields {
   const { reason: _reason, message: _message, ...rest } = fields;
   const waits = event.steps.find((each) => isActive(each) && each.reason !== undefined);
@@ -192,13 +190,13 @@ function written(outputs: End["outputs"] = {}): { outputs?: Record<string, strin
   return Object.keys(outputs).length > 0 ? { outputs: { ...outputs } } : {};
 }
 
-/** An end without success: what has not started never will. */
+/** Ends the job without success, and skips the steps that have not started. */
 export function end(fields: JobFields, why: Why<SkipReason>): JobFields {
   const { steps } = fields;
   return close({ ...fields, ...(steps !== undefined && { steps: skipWaiting(steps, why) }) }, why);
 }
 
-/** Must end while a step is at work: says why until it has. */
+/** Starts stopping the job while a step is active, and records the reason. */
 export function stop(fields: JobFields, why: { reason: SkipReason; message: string }): JobFields {
   return { ...fields, reason: why.reason, message: clip(why.message) };
 }
@@ -208,7 +206,7 @@ export function askToEnd(fields: JobFields, why: Why<SkipReason>): JobFields {
   return { ...stop(fields, why), stopTime: timestamp(why.now) };
 }
 
-/** Has ended: the reason is the one that stands there since. */
+/** Finishes stopping the job, and keeps the recorded reason. */
 export function stopped(fields: JobFields, when: End): JobFields {
   const { stopTime: _time, ...rest } = fields;
   const reason = skipReasons.find((each) => each === rest.reason) ?? "StepFailed";
@@ -220,12 +218,12 @@ export function isCancelReason(reason: string | undefined): boolean {
   return jobCancelReasons.some((each) => each === reason);
 }
 
-/** The next name for its workspace; the one before was not ours, or was lost unused. */
+/** Moves to the next workspace name, because the previous name was taken or its workspace was lost unused. */
 export function renameWorkspace(fields: JobFields): JobFields {
   return { ...fields, collision: (fields.collision ?? 0) + 1 };
 }
 
-/** Reasons of a step that say more about its job than StepFailed does. */
+/** Step reasons that describe the job's failure better than StepFailed does. */
 function reasonOf(step: string | undefined): SkipReason {
   return (["WorkspaceLost", ...cannotStartReasons] as const).find((reason) => reason === step) ?? "StepFailed";
 }
@@ -248,7 +246,7 @@ const skippedMessage = 128;
 
 /** Steps whose turn has not come get their end from their own machine. */
 export function skipWaiting(steps: readonly StepStatus[], why: Why<SkipReason>): StepStatus[] {
-  // There may be thousands; the whole text stands in the status of what ends them.
+  // There can be thousands of these messages. The parent's status has the full text.
   const message = clip(why.message, skippedMessage);
   return steps.map((status) =>
     status.phase === "Waiting"

@@ -10,8 +10,8 @@ import { type AbsenceEvent, childGuards, followsChild } from "./work/child.ts";
 import { neverBegins } from "./work/turn.ts";
 
 /**
- * All but READY, CANNOT_START, SKIP, START, RETRY and CANCEL tell what was seen of the child WorkflowRun; `now` is milliseconds since
- * the epoch everywhere. The workflow-run controller fires every event.
+ * The workflow-run controller sends every event. All except READY, CANNOT_START, SKIP, START, RETRY and CANCEL report an
+ * observation of the child WorkflowRun. `now` is milliseconds since the epoch.
  */
 export type JobWorkflowEvent =
   /** Every job that it needs ended, and its `if` holds. */
@@ -20,12 +20,12 @@ export type JobWorkflowEvent =
   | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number }
   /** It will never run. */
   | { type: "SKIP"; reason: moves.JobSkipReason; message: string; now: number }
-  /** There is a place for it; `workflowRunName` is the name of the WorkflowRun to create. */
+  /** A slot is free. `workflowRunName` is the name of the WorkflowRun to create. */
   | { type: "START"; workflowRunName: string; now: number }
   /** The child exists. */
   | { type: "CHILD_SEEN"; startTime: string }
   | { type: "CHILD_SUCCEEDED"; outputs?: Record<string, string>; now: number }
-  /** `continued`: by its `continue-on-error` that is no failure of the run. */
+  /** `continued` is true if `continue-on-error` prevents the failure from failing the run. */
   | {
       type: "CHILD_FAILED";
       reason: InstanceFailedReason;
@@ -34,16 +34,16 @@ export type JobWorkflowEvent =
       continued?: boolean;
       now: number;
     }
-  /** The child has ended after it was not needed any more. */
+  /** The child finished after it was no longer needed. */
   | { type: "CHILD_ENDED"; outputs?: Record<string, string>; now: number }
   | AbsenceEvent<{ workflowRunName: string }>
   /** The attempt has failed, for that reason, and its `retry` allows another one. */
   | ({ type: "RETRY" } & moves.Repeat)
-  /** It must end; the child sees that by itself. */
+  /** The job must stop. The child detects this without a separate request. */
   | { type: "CANCEL"; reason: moves.JobCancelReason; message: string; now: number };
 
 export type JobWorkflowEffect =
-  /** Create the child WorkflowRun of that name; an existing one with our owner reference is the same one. */
+  /** Create the child WorkflowRun. An existing WorkflowRun with that name and the right owner reference is reused. */
   { type: "createWorkflowRun"; workflowRunName: string };
 
 export interface JobWorkflowContext {
@@ -62,7 +62,7 @@ function order(fields: moves.JobFields, { workflowRunName }: { workflowRunName: 
   return { ...rest, workflowRunName };
 }
 
-/** Records another name for the child; the one before was not ours. */
+/** Records a new name for the child, because the previous name was taken. */
 function rename(fields: moves.JobFields, { workflowRunName }: { workflowRunName: string }): moves.JobFields {
   return { ...moves.renameWorkspace(fields), workflowRunName };
 }
@@ -187,7 +187,7 @@ export const jobWorkflowMachine = setup({
 
 export type JobWorkflowSnapshot = SnapshotFrom<typeof jobWorkflowMachine>;
 
-/** How its state is stored; without a status the job has not begun. */
+/** Converts between the statechart's state and the stored status. A job without a status has not started. */
 export const { restore: restoreJobWorkflow, toStatus: jobWorkflowStatus } = stored(jobWorkflowMachine, JobStatus, {
   phase: "Waiting",
 });

@@ -2,7 +2,7 @@ import { charts } from "./job-parts.ts";
 import * as moves from "./job-status.ts";
 import { write } from "./lib/write.ts";
 
-/** What becomes of a job that is ready and whose workspace is lost, gone, refused or somebody else's: no file can be missed yet. */
+/** Transitions for a queued job whose workspace is lost, missing, rejected or owned by another object. No files exist yet. */
 export const whileQueued = charts.createStateConfig({
   on: {
     REPLACE_WORKSPACE: [
@@ -48,7 +48,7 @@ export const whileQueued = charts.createStateConfig({
   },
 }).on;
 
-/** The same for a job at work: files that a step has used cannot be had again, and a step at work is asked to end first. */
+/** The same cases for a running job. Files that a step has used cannot be recovered, and an active step is stopped first. */
 export const whileRunning = charts.createStateConfig({
   on: {
     REPLACE_WORKSPACE: [

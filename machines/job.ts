@@ -176,5 +176,5 @@ export function newJob(): JobStatus {
   return { phase: "Waiting" };
 }
 
-/** How its state is stored; without a status the job has not begun. */
+/** Converts between the statechart's state and the stored status. A job without a status has not started. */
 export const { restore: restoreJob, toStatus: jobStatus } = stored(jobMachine, JobStatus, newJob());

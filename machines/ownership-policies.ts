@@ -1,16 +1,15 @@
 import { annotations, group, labels, version } from "#api/labels.ts";
 import { type AdmissionPolicy, orEmpty, quoted } from "./lib/admission-policy.ts";
 
-/** The owner references by which an object of ours controls another one. */
+/** The owner references through which a kruntimes object controls another object. */
 const controllersOf = (object: string, kind: string) =>
   `${orEmpty(`${object}.metadata.ownerReferences`, "[]")}` +
   `.filter(o, has(o.controller) && o.controller && o.kind == ${quoted(kind)} && o.apiVersion.startsWith(${quoted(`${group}/`)}))`;
 
 /**
- * What belongs to a WorkflowRun decides how it ends, and has a name that can be foretold: nobody else puts such an object in the place
- * of the next step, job or called workflow.
- *
- * @param mayOverride CEL: whether the requester has the verb `override` on the object
+ * The children of a WorkflowRun determine its outcome and have predictable names. This policy prevents other users from creating
+ * an object that poses as the next step, job or called workflow.
+ * @param mayOverride a CEL expression for whether the requester has the verb `override` on the object
  */
 export function childrenPolicy(controller: string, mayOverride: string): AdmissionPolicy {
   const owners = (object: string) => `${controllersOf(object, "WorkflowRun")}.map(o, o.uid)`;
@@ -45,7 +44,10 @@ export function childrenPolicy(controller: string, mayOverride: string): Admissi
 
 const runtimeOf = (object: string) => controllersOf(object, "Runtime");
 
-/** The identity of a deleted Runtime, which the role of agents holds until its Pods are gone (`controllers/runtime-pool/identity.ts`). */
+/**
+ * The identity of a deleted Runtime, which the agent role owns until the Pods are deleted
+ * (`controllers/runtime-pool/identity.ts`).
+ */
 const isLeftOver = [
   "has(oldObject.metadata.ownerReferences) && size(oldObject.metadata.ownerReferences) > 0",
   "oldObject.metadata.ownerReferences.all(o, o.kind == 'ClusterRole')",
@@ -53,7 +55,7 @@ const isLeftOver = [
   `oldObject.metadata.name == 'runtime-' + oldObject.metadata.labels[${quoted(labels.runtime)}]`,
 ].join(" && ");
 
-/** What the controller keeps for Runtimes it may write in all namespaces: RBAC cannot say "of a Runtime". */
+/** Restricts the controller to objects that belong to Runtimes. RBAC cannot express this, and allows all namespaces. */
 export function controllerPolicies(controller: string): readonly AdmissionPolicy[] {
   const matchConditions = [
     { name: "the-controller", expression: `request.userInfo.username == ${quoted(controller)}` },
@@ -179,7 +181,7 @@ export function agentLeasePolicy(isAgent: string): AdmissionPolicy {
       },
     ],
     matchConditions: [
-      // Nodes renew Leases all the time: the question for the right comes last.
+      // Nodes renew Leases constantly, so the authorization check comes last.
       { name: "an-agent", expression: `request.userInfo.username.contains(':runtime-') && ${isAgent}` },
     ],
     variables: [],

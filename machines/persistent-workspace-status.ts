@@ -1,4 +1,4 @@
-/** What each move of a PersistentWorkspace writes: pure functions from the fields before to the fields after. */
+/** The status updates of a PersistentWorkspace's transitions, as pure functions from the old fields to the new fields. */
 import { type ConditionState, findCondition, setCondition } from "#api/conditions.ts";
 import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import type { Reason } from "#api/reasons.ts";
@@ -27,7 +27,7 @@ export function unbound({ reason, message }: { reason: UnboundReason; message: s
   return { type: "Bound", status: "False", reason, message: clip(message) };
 }
 
-/** The condition that tells whether the bound Pod is ready. */
+/** Returns the condition that reports whether the bound Pod is ready. */
 export function podReadiness(fields: WorkspaceFields, readiness: Readiness): ConditionState {
   return readiness.ready
     ? { type: "PodReady", status: "True", reason: "PodReady", message: `Pod ${fields.boundPod} is ready` }
@@ -35,15 +35,15 @@ export function podReadiness(fields: WorkspaceFields, readiness: Readiness): Con
 }
 
 /** Whether the condition would change by being set. */
-export function isNews(fields: WorkspaceFields, says: ConditionState): boolean {
-  const old = findCondition(fields.conditions, says.type);
-  return old?.status !== says.status || old.reason !== says.reason || old.message !== says.message;
+export function isNews(fields: WorkspaceFields, condition: ConditionState): boolean {
+  const old = findCondition(fields.conditions, condition.type);
+  return old?.status !== condition.status || old.reason !== condition.reason || old.message !== condition.message;
 }
 
-/** Says why it is not bound. */
+/** Records why the workspace is not bound. */
 export function wait(fields: WorkspaceFields, why: Why<UnboundReason>): WorkspaceFields {
-  const says = unbound(why);
-  return { ...set(fields, says, why.now), reason: why.reason, message: says.message };
+  const condition = unbound(why);
+  return { ...set(fields, condition, why.now), reason: why.reason, message: condition.message };
 }
 
 /** Records the Pod that holds the directory. */
@@ -54,11 +54,11 @@ export function bind(
   const { reason: _reason, message: _message, ...rest } = fields;
   const { runtime, pod, podUID, path, now } = to;
   const bound = { ...rest, runtime, boundPod: pod, boundPodUID: podUID, path, boundTime: timestamp(now) };
-  const says = { type: "Bound", status: "True", reason: "Bound", message: `bound to Pod ${pod}` } as const;
-  return setReadiness(set(bound, says, now), { ready: true, now });
+  const condition = { type: "Bound", status: "True", reason: "Bound", message: `bound to Pod ${pod}` } as const;
+  return setReadiness(set(bound, condition, now), { ready: true, now });
 }
 
-/** The files are gone. */
+/** Records that the files are lost. */
 export function lose(fields: WorkspaceFields, why: Why<LoseReason>): WorkspaceFields {
   const { reason, now } = why;
   const message = clip(why.message);
@@ -73,19 +73,19 @@ export function release(fields: WorkspaceFields, why: Why<ReleaseReason>): Works
 
 /** So many Runs use it. */
 export function use(fields: WorkspaceFields, { activeRuns, now }: { activeRuns: number; now: number }) {
-  // The number stands in activeRuns; a text that repeats it would be one more thing to change with every Run.
+  // The count is in activeRuns. Repeating it here would change the message with every Run.
   const message = "active Runs refer to the workspace";
-  const says = { type: "InUse", status: "True", reason: "ActiveRuns", message } as const;
-  return { ...set(fields, says, now), activeRuns };
+  const condition = { type: "InUse", status: "True", reason: "ActiveRuns", message } as const;
+  return { ...set(fields, condition, now), activeRuns };
 }
 
-/** Nothing uses it; the recorded time of the last use never goes back. */
+/** Records that no Run uses the workspace. The time of the last use never decreases. */
 export function unused(fields: WorkspaceFields, last: { lastUsedTime: string; now: number }): WorkspaceFields {
   const message = "no active Run refers to the workspace";
-  const says = { type: "InUse", status: "False", reason: "Unused", message } as const;
+  const condition = { type: "InUse", status: "False", reason: "Unused", message } as const;
   const isLater = (parseTime(last.lastUsedTime) ?? 0) > (parseTime(fields.lastUsedTime) ?? 0);
   return {
-    ...set(fields, says, last.now),
+    ...set(fields, condition, last.now),
     activeRuns: 0,
     ...(isLater && { lastUsedTime: last.lastUsedTime }),
   };
@@ -96,6 +96,6 @@ export function setReadiness(fields: WorkspaceFields, readiness: Readiness & { n
   return set(fields, podReadiness(fields, readiness), readiness.now);
 }
 
-function set(fields: WorkspaceFields, says: ConditionState, now: number): WorkspaceFields {
-  return { ...fields, conditions: [...setCondition(fields.conditions, says, now)] };
+function set(fields: WorkspaceFields, condition: ConditionState, now: number): WorkspaceFields {
+  return { ...fields, conditions: [...setCondition(fields.conditions, condition, now)] };
 }

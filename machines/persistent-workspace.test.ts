@@ -40,7 +40,7 @@ test("the finalizer is on the object before the binding is written", () => {
   expect(move(first.status, bind).effects).toEqual([]);
 });
 
-test("a binding records Pod, UID, path and time, and says so", () => {
+test("binding records the Pod, UID, path and time, and sets the conditions", () => {
   expect(bound).toMatchObject({
     phase: "Bound",
     runtime: "bash",
@@ -55,7 +55,7 @@ test("a binding records Pod, UID, path and time, and says so", () => {
   });
 });
 
-test("waiting is said once and forgotten by the binding", () => {
+test("the waiting reason is recorded once and cleared by binding", () => {
   const wait: PersistentWorkspaceEvent = { type: "WAIT", reason: "NoReadyRuntimePods", message, now: t0 - 5000 };
   const waiting = move(undefined, wait).status;
   expect(waiting).toMatchObject({ reason: "NoReadyRuntimePods", conditions: [{ type: "Bound", status: "False" }] });
@@ -80,13 +80,13 @@ test("the TTL releases first and deletes then; a forgotten deletion is asked for
   });
 });
 
-test("somebody's deletion releases, and the finalizer stays for the agent", () => {
+test("deletion releases the workspace, and the finalizer stays for the agent", () => {
   const released = move(bound, release("DeletionRequested"));
   expect(released).toMatchObject({ status: { phase: "Released" }, effects: [] });
   expect(move(released.status, { type: "FINALIZER_LEFT" }).effects).toEqual([]);
 });
 
-test("a released workspace whose Pod goes is Lost, so that nobody waits for an agent that is gone", () => {
+test("a released workspace whose Pod is lost becomes Lost, so that nothing waits for its agent", () => {
   const released = move(bound, release("DeletionRequested")).status;
   expect(move(released, lose)).toMatchObject({ status: { phase: "Lost" }, effects: ["removeFinalizer"] });
 });

@@ -10,29 +10,29 @@ import * as moves from "./persistent-workspace-status.ts";
 export type PersistentWorkspaceEvent =
   /** Nothing to bind to. */
   | { type: "WAIT"; reason: moves.UnboundReason; message: string; now: number }
-  /** A Pod is chosen. `finalizer` tells whether the cleanup finalizer is on the object already. */
+  /** A Pod is chosen. `finalizer` is true if the object already has the cleanup finalizer. */
   | { type: "BIND"; runtime: string; pod: string; podUID: string; path: string; finalizer: boolean; now: number }
-  /** The bound Pod is gone for good, and the bytes with it. */
+  /** The bound Pod and its files are permanently lost. */
   | { type: "LOSE"; reason: moves.LoseReason; message: string; now: number }
   /** It is being deleted, or was unused for its TTL. */
   | { type: "RELEASE"; reason: moves.ReleaseReason; message: string; now: number }
   /** So many Runs that have not ended refer to it (1 or more). */
   | { type: "USE"; activeRuns: number; now: number }
-  /** No such Run any more; `lastUsedTime` is the latest completionTime among those that ended (RFC 3339). */
+  /** No active Run remains. `lastUsedTime` is the latest completionTime of the finished Runs (RFC 3339). */
   | { type: "UNUSED"; lastUsedTime: string; now: number }
   | { type: "POD_READY"; now: number }
   | { type: "POD_NOT_READY"; message: string; now: number }
-  /** Released, or lost and unused, for its TTL, and yet nobody has asked the API server to delete it. */
+  /** The TTL of a released or lost workspace has expired, but its deletion has not been requested. */
   | { type: "NOT_DELETED" }
-  /** The finalizer is still there although there are no bytes to remove: lost, or released before it was bound. */
+  /** The finalizer remains although there are no files to remove, because the workspace was lost or never bound. */
   | { type: "FINALIZER_LEFT" };
 
 export type PersistentWorkspaceEffect =
   /** Put the cleanup finalizer on the object. */
   | { type: "addFinalizer" }
-  /** Delete the object, with its UID as precondition; the finalizer keeps it until the bytes are gone. */
+  /** Delete the object, with its UID as a precondition. The finalizer keeps it until the files are removed. */
   | { type: "requestDeletion" }
-  /** Take the cleanup finalizer off: there are no bytes to remove. */
+  /** Remove the cleanup finalizer, because there are no files to remove. */
   | { type: "removeFinalizer" };
 
 export interface PersistentWorkspaceContext {
@@ -55,12 +55,12 @@ export const persistentWorkspaceMachine = setup({
     removeFinalizer: emit({ type: "removeFinalizer" }),
   },
   guards: {
-    /** The condition Bound does not say this yet. */
-    saysSomethingNew: ({ context }, says: { reason: moves.UnboundReason; message: string }) =>
-      moves.isNews(context.status, moves.unbound(says)),
-    /** The cleanup finalizer is on the object, so nothing can delete it behind the agent's back. */
+    /** The Bound condition does not report this yet. */
+    waitReasonChanged: ({ context }, waiting: { reason: moves.UnboundReason; message: string }) =>
+      moves.isNews(context.status, moves.unbound(waiting)),
+    /** The object has the cleanup finalizer, so it cannot be deleted before the agent cleans up. */
     hasFinalizer: (_, { finalizer }: { finalizer: boolean }) => finalizer,
-    /** The number of active Runs is another one than the one that stands there. */
+    /** The number of active Runs differs from the stored status. */
     usersChanged: ({ context }, { activeRuns }: { activeRuns: number }) => context.status.activeRuns !== activeRuns,
     /** It counts as used, or a Run ended later than the recorded last use. */
     wasUsed: ({ context }, { lastUsedTime }: { lastUsedTime: string }) =>
@@ -68,7 +68,7 @@ export const persistentWorkspaceMachine = setup({
       (parseTime(lastUsedTime) ?? 0) > (parseTime(context.status.lastUsedTime) ?? 0),
     readinessChanged: ({ context }, ready: moves.Readiness) =>
       moves.isNews(context.status, moves.podReadiness(context.status, ready)),
-    /** The unused TTL released it, not somebody's deletion. */
+    /** The workspace was released by its TTL, not by a deletion request. */
     isTTL: (_, { reason }: { reason: moves.ReleaseReason }) => reason === "TTLExpired",
     neverBound: ({ context }) => context.status.boundPodUID === undefined,
   },
@@ -83,7 +83,7 @@ export const persistentWorkspaceMachine = setup({
       description: "The workspace is not bound to a Pod yet. Runs that refer to it wait.",
       on: {
         WAIT: {
-          guard: { type: "saysSomethingNew", params: ({ event }) => event },
+          guard: { type: "waitReasonChanged", params: ({ event }) => event },
           actions: write(moves.wait),
           description: "No Pod is available to bind to. The status reports the reason.",
           meta: { writer: "controller", reason: ["NoReadyRuntimePods", "RuntimeNotFound"] },
@@ -244,7 +244,7 @@ export const persistentWorkspaceMachine = setup({
 
 export type PersistentWorkspaceSnapshot = SnapshotFrom<typeof persistentWorkspaceMachine>;
 
-/** How its state is stored; without a status the workspace has just been created. */
+/** Converts between the statechart's state and the stored status. A workspace without a status is new. */
 export const { restore: restorePersistentWorkspace, toStatus: persistentWorkspaceStatus } = stored(
   persistentWorkspaceMachine,
   PersistentWorkspaceStatus,

@@ -10,7 +10,7 @@ import { agentLeasePolicy, childrenPolicy, controllerPolicies } from "./ownershi
 import { released } from "./released.ts";
 import { serviceAccountPolicy } from "./service-account-policy.ts";
 
-/** How the identities of an installation are known. */
+/** The names that identify the components of an installation. */
 export interface Identities {
   /** Usernames, e.g. `system:serviceaccount:kruntimes:kruntimes-scheduler`. */
   readonly scheduler: string;
@@ -18,16 +18,16 @@ export interface Identities {
   readonly release: Release;
 }
 
-/** What a status write must be, unless its writer may override. */
+/** A requirement on status writes. It does not apply to a writer that may override. */
 interface Rule {
   readonly rule: string;
   readonly messageExpression: string;
 }
 
-/** The verb that lifts the policies for whoever has it: for people, when something has gone very wrong. */
+/** The verb that exempts a user from the policies, for manual repairs in an emergency. */
 export const overrideVerb = "override";
 
-/** Key of the note that the audit log has on a write that nobody may make who may not override. */
+/** The key of the audit annotation on a write that is only allowed with the override verb. */
 const againstTheRules = "against-the-rules";
 
 /**
@@ -37,7 +37,7 @@ const againstTheRules = "against-the-rules";
 export const agentVerb = "act-as-agent";
 const markerResource = "persistentworkspaces";
 
-/** Which identity may write what: from the statecharts, and for agents only what is of their own Pod. */
+/** Builds the policies that restrict status writes according to the statecharts, and restrict each agent to its own Pod. */
 export function admissionPolicies(identities: Identities): readonly AdmissionPolicy[] {
   return [
     ...kindCharts.map((chart) => statusPolicy(chart, identities, chart.kind === "Run" ? runFences : [])),
@@ -80,7 +80,7 @@ function statusPolicy(
     variables: [
       {
         name: "writer",
-        // Everybody who is not known is held to the rule of agents.
+        // Any unknown identity is treated as an agent.
         expression: `request.userInfo.username == ${quoted(scheduler)} ? 'scheduler' : request.userInfo.username == ${quoted(controller)} ? 'controller' : 'agent'`,
       },
       ...moves.variables,
@@ -91,7 +91,7 @@ function statusPolicy(
       messageExpression,
       reason: "Forbidden",
     })),
-    // Also on what is refused: who may override cannot be asked here. The code of the answer tells which it was.
+    // Rejected writes are annotated too, because the override check is not available here. The response code distinguishes them.
     auditAnnotations: [
       {
         key: againstTheRules,
@@ -123,8 +123,8 @@ const runFences: readonly Rule[] = [
 ];
 
 /**
- * RBAC cannot filter by field, so agents may patch workspaces; this leaves them one thing to do: to take the finalizer
- * away from a workspace of their own Pod that is being deleted.
+ * RBAC cannot filter by field, so agents may patch workspaces. This policy only lets an agent remove the finalizer from a
+ * workspace that is bound to its Pod and is being deleted.
  */
 function workspacePolicy({ controller }: Identities): AdmissionPolicy {
   const both = (path: string) => [`object.${path}`, `oldObject.${path}`] as const;
@@ -147,7 +147,7 @@ function workspacePolicy({ controller }: Identities): AdmissionPolicy {
         name: "an-agent",
         expression: `has(request.userInfo.extra) && ${quoted(podUid)} in request.userInfo.extra && ${check(markerResource, undefined, agentVerb)}`,
       },
-      // Who may do everything is no agent, although it has the marker too.
+      // A user with all permissions also has the marker verb, but is not an agent.
       { name: "no-override", expression: `!${check("persistentworkspaces", undefined, overrideVerb)}` },
     ],
     variables: [],
@@ -175,7 +175,7 @@ const check = (plural: string, subresource: string | undefined, verb: string) =>
   `${subresource === undefined ? "" : `.subresource(${quoted(subresource)})`}` +
   `.namespace(request.namespace).name(request.name).check(${quoted(verb)}).allowed()`;
 
-/** Of a token that is bound to a Pod, with the right that only agents have in that namespace. */
+/** Matches a Pod-bound token with the permission that only agents have in the namespace. */
 const isAnyAgent =
   `has(request.userInfo.extra) && ${quoted(podUid)} in request.userInfo.extra && ` +
   `authorizer.group(${quoted(group)}).resource(${quoted(markerResource)}).namespace(request.namespace).check(${quoted(agentVerb)}).allowed()`;

@@ -1,4 +1,4 @@
-/** What the last release admitted; written by `npm run statecharts:release`, and never by hand. */
+/** The transitions that the last release allowed. Written by `npm run statecharts:release`. Do not edit the data by hand. */
 import type { ReleasedChart } from "./lib/union.ts";
 import charts from "./released/charts.json" with { type: "json" };
 

@@ -1,4 +1,4 @@
-/** What each move of a Run writes: pure functions from the fields before to the fields after. */
+/** The status updates of a Run's transitions, as pure functions from the old fields to the new fields. */
 
 import { removeCondition, setCondition } from "#api/conditions.ts";
 import { formatDuration } from "#api/duration.ts";
@@ -22,7 +22,7 @@ interface Failure {
   readonly reason: RunFailureReason;
   readonly message: string;
   readonly exitCode?: number;
-  /** What the program wrote before it failed. */
+  /** The outputs that the program wrote before it failed. */
   readonly outputs?: Outputs;
   readonly now: number;
 }
@@ -32,15 +32,15 @@ export function isDue(fields: RunFields, now: number): boolean {
   return (parseTime(fields.nextAttemptTime) ?? 0) <= now;
 }
 
-/** Says why it waits, as reason, message and condition Scheduled=False. */
+/** Records why the Run is waiting, in its reason, its message and the condition Scheduled=False. */
 export function wait(fields: RunFields, why: { reason: WaitingReason; message: string; now: number }): RunFields {
   const { reason, now } = why;
   const message = clip(why.message);
-  const says = { type: "Scheduled", status: "False", reason, message } as const;
-  return { ...fields, reason, message, conditions: [...setCondition(fields.conditions, says, now)] };
+  const condition = { type: "Scheduled", status: "False", reason, message } as const;
+  return { ...fields, reason, message, conditions: [...setCondition(fields.conditions, condition, now)] };
 }
 
-/** Assigns a Pod; the epoch tells this assignment from every earlier one. */
+/** Assigns a Pod. The epoch distinguishes this assignment from every earlier one. */
 export function assignTo(fields: RunFields, to: { pod: string; podUID: string }): RunFields {
   const { nextAttemptTime: _, ...rest } = silent(fields);
   return {
@@ -61,7 +61,7 @@ export function unassign(fields: RunFields, { reason, message }: { reason: Reaso
   return { ...withoutAssignment(fields), reason, message: clip(message) };
 }
 
-/** Back to Pending from Running: the attempt goes into the history, its outputs are dropped, and the next one is put off. */
+/** Returns the Run to Pending. The attempt is added to the history, its outputs are dropped, and the next attempt is delayed. */
 export function retry(fields: RunFields, failure: Failure & { retry: Retry }): RunFields {
   const { now, reason, exitCode } = failure;
   const number = fields.attempt ?? 0;
@@ -121,7 +121,7 @@ export function fail(fields: RunFields, failure: Failure): RunFields {
   };
 }
 
-/** The end of a Run that somebody ended. */
+/** Ends a Run that was terminated on request. */
 export function cancel(fields: RunFields, asked: { message: string; outputs?: Outputs; now: number }): RunFields {
   const { outputs, now } = asked;
   const message = clip(asked.message);
@@ -154,7 +154,7 @@ function ended(
 ): RunFields {
   const { nextAttemptTime: _, endpoint: _endpoint, ...rest } = fields;
   const start = parseTime(rest.startTime);
-  // Where requests were taken, none are any more.
+  // A session or function that was accepting requests no longer does.
   const first = setCondition(
     removeCondition(rest.conditions, "Ready"),
     { type: "Succeeded", status: succeeded, reason, message },

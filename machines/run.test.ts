@@ -72,7 +72,7 @@ test("three small writes make a Run: assigned, claimed, ended", () => {
   });
 });
 
-test("waiting is said once, in status and condition, and forgotten by the assignment", () => {
+test("the waiting reason is recorded once, in status and condition, and cleared by the assignment", () => {
   const wait: RunEvent = { type: "WAIT", reason: "NoReadyPods", message: "Runtime bash has no ready Pod", now: t0 };
   const waiting = after(undefined, wait);
   expect(waiting).toMatchObject({ reason: "NoReadyPods", conditions: [{ type: "Scheduled", status: "False" }] });
@@ -107,7 +107,7 @@ test.each(Object.entries(returns))(
   },
 );
 
-test("a failure that is retried goes back to Pending with its history, its reason and its due time", () => {
+test("a retried failure returns to Pending with its history, its reason and its due time", () => {
   const back = after(running, fail({ retry: retry({ maxAttempts: 3 }) }));
   expect(back).toMatchObject({
     phase: "Pending",
@@ -133,7 +133,7 @@ test("a failure that is retried goes back to Pending with its history, its reaso
   }
 });
 
-test("nobody places a Run before its back-off is over", () => {
+test("a Run is not scheduled before its backoff is over", () => {
   const back = after(running, fail({ retry: retry({ maxAttempts: 3 }) }));
   expect(changes(back, { ...assign, now: t0 + 2999 })).toBe(false);
   expect(changes(back, { ...assign, now: t0 + 3000 })).toBe(true);
@@ -193,7 +193,7 @@ test.each(Object.entries(ends))("%s", (_, { event, phase }) => {
   expect(after(running, event).phase).toBe(phase);
 });
 
-test("a Run whose Runtime goes is Failed only if it had been placed", () => {
+test("a Run whose Runtime is deleted is Failed only if it had been scheduled", () => {
   const event: RunEvent = { type: "RUNTIME_DELETED", message: "Runtime bash was deleted", now: t0 };
   expect(changes(undefined, event)).toBe(false);
   expect(after(after(scheduled, { type: "TAKE_BACK", now: t0 }), event)).toMatchObject({

@@ -16,7 +16,7 @@ export type LostReason = Extract<RunFailureReason, "PodDeleted" | "PodEvicted" |
 
 /** `now` is milliseconds since the epoch everywhere. */
 export type RunEvent =
-  /** Scheduler: no Pod can take it now, and somebody should be told why. */
+  /** Scheduler: no Pod can accept the Run now, and the status should report why. */
   | { type: "WAIT"; reason: WaitingReason; message: string; now: number }
   /** Scheduler: this Pod shall run it. */
   | { type: "ASSIGN"; pod: string; podUID: string; now: number }
@@ -44,16 +44,16 @@ export type RunEvent =
       reason: RunFailureReason;
       message: string;
       exitCode?: number;
-      /** What the program wrote before it failed; only of the last attempt they are kept. */
+      /** The outputs that the program wrote before it failed. They are kept only for the last attempt. */
       outputs?: Record<string, string>;
       retry: Retry;
       now: number;
     }
-  /** Scheduler while Pending, agent afterwards: termination was asked for and nothing of it runs any more. */
+  /** Scheduler while Pending, agent afterwards: termination was requested, and the Run's processes have exited. */
   | { type: "CANCEL"; message: string; outputs?: Record<string, string>; now: number }
-  /** Controller: the Pod is gone for good, or its agent has been silent for too long. */
+  /** Controller: the Pod is permanently lost, or its agent has been unresponsive for too long. */
   | { type: "POD_LOST"; reason: LostReason; message: string; retry: Retry; now: number }
-  /** Scheduler: what it requests can never be given. */
+  /** Scheduler: the Run's requests can never be satisfied. */
   | { type: "INVALID"; reason: Extract<RunFailureReason, "InvalidResources">; message: string; now: number }
   /** Controller: its Runtime was deleted after the Run had been placed at least once. */
   | { type: "RUNTIME_DELETED"; message: string; now: number };
@@ -71,9 +71,9 @@ const base = setup({
     transitionMeta: {} as TransitionMeta,
   },
   guards: {
-    /** The waiting reason or its text is not the one that stands there. */
-    saysSomethingNew: ({ context }, says: { reason: string; message: string }) =>
-      context.status.reason !== says.reason || context.status.message !== clip(says.message),
+    /** The waiting reason or its message differs from the stored status. */
+    waitReasonChanged: ({ context }, waiting: { reason: string; message: string }) =>
+      context.status.reason !== waiting.reason || context.status.message !== clip(waiting.message),
     /** No back-off, or it is over. */
     isDue: ({ context }, { now }: { now: number }) => moves.isDue(context.status, now),
     /** The policy has an attempt left and the reason is one that may be retried. */
@@ -85,7 +85,7 @@ const base = setup({
       ),
     /** The attempt ran into spec.timeout. */
     ranOutOfTime: (_, { reason }: { reason: RunFailureReason }) => reason === "Timeout",
-    /** The address is not the one that stands there. */
+    /** The endpoint differs from the stored status. */
     movedTo: ({ context }, { endpoint }: { endpoint: RunEndpoint }) => !jsonEqual(context.status.endpoint, endpoint),
     /** It was assigned to a Pod at least once. */
     wasPlaced: ({ context }) => (context.status.assignmentEpoch ?? 0) > 0,
@@ -98,7 +98,7 @@ const chart = base.createStateConfig({
       description: "The Run is waiting to be assigned to a Pod, either for the first time or for another attempt.",
       on: {
         WAIT: {
-          guard: { type: "saysSomethingNew", params: ({ event }) => event },
+          guard: { type: "waitReasonChanged", params: ({ event }) => event },
           actions: write(moves.wait),
           description: "No Pod can accept the Run. The status reports the reason.",
           meta: {
@@ -370,5 +370,5 @@ export const runMachine = base.createMachine({
 
 export type RunSnapshot = SnapshotFrom<typeof runMachine>;
 
-/** How its state is stored; without a status the run has just been created. */
+/** Converts between the statechart's state and the stored status. A run without a status is new. */
 export const { restore: restoreRun, toStatus: runStatus } = stored(runMachine, RunStatus, { phase: "Pending" });

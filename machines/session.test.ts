@@ -14,7 +14,7 @@ function after(...events: readonly SessionEvent[]) {
   return { state: snapshot.value, effects };
 }
 
-test("why a session ends is told with the work that it takes", () => {
+test("the reason why a session ends is passed to the effect that ends it", () => {
   expect(after({ type: "ANNOUNCED" }, { type: "DRAIN", message: "enough" }, { type: "FINISHED" })).toEqual({
     state: "Drained",
     effects: [{ type: "finalize", message: "enough" }, { type: "complete" }],
@@ -30,7 +30,7 @@ test("a session that is being drained does not expire", () => {
   expect(after(...drained, { type: "EXPIRE", message: "nobody came" }).state).toBe("Draining");
 });
 
-test("an agent that restarts goes on with a session exactly when the executor is still the one that it began with", () => {
+test("a restarted agent resumes a session only if the executor has not restarted", () => {
   const run = { phase: "Ready", startTime: "2025-07-06T12:00:00.000000Z" } as const;
   const claimed = Date.parse(run.startTime);
   expect(resumption(run, false, claimed - 1)).toEqual({ type: "RESUME", execution: "Known" });

@@ -2,28 +2,28 @@ import { emit, type SnapshotFrom, setup } from "xstate";
 import type { TransitionMeta } from "./lib/meta.ts";
 import { remember } from "./lib/write.ts";
 
-/** Every event is the agent's: the answer to an effect, or what it sees of the Run, its clients and the clock. */
+/** The agent sends every event. An event is the result of an effect, or an observation of the Run, its clients or the clock. */
 export type SessionEvent =
   /** The Run is Ready: clients can find the session. */
   | { type: "ANNOUNCED" }
   /** The Run asks for a drain. */
   | { type: "DRAIN"; message: string }
-  /** Nothing that was accepted is left to do, and the Run says Finalizing. */
+  /** All accepted requests have finished, and the Run is Finalizing. */
   | { type: "FINISHED" }
-  /** Nobody was connected for the time of the lease, or asked for anything for the idle time. */
+  /** No client was connected for the lease timeout, or no request arrived for the idle timeout. */
   | { type: "EXPIRE"; message: string };
 
-/** What the agent has to do; each is idempotent. */
+/** The effects that the agent executes. Each is idempotent. */
 export type SessionEffect =
   /** Write Finalizing, and take no new requests. */
   | { type: "finalize"; message: string }
-  /** The attempt ends well: its results are stored. */
+  /** The attempt succeeds, and its results are stored. */
   | { type: "complete" }
   /** The attempt ends with a timeout. */
   | { type: "expire"; message: string };
 
 export interface SessionContext {
-  /** Why it ends, for people. */
+  /** A human-readable explanation of why the session ends. */
   message?: string;
 }
 
@@ -45,8 +45,8 @@ const base = setup({
 });
 
 /**
- * What a Run does that serves requests (a session, or a function) while its attempt is Executing. How it is ended otherwise (by
- * spec.timeout, a cancel, a lost Pod) is the business of the attempt.
+ * The lifecycle of a session or function while its attempt is Executing. The attempt statechart handles the other ways in which
+ * it can end: spec.timeout, cancellation and a lost Pod.
  */
 export const sessionMachine = base.createMachine({
   id: "session",
@@ -100,7 +100,7 @@ export const sessionMachine = base.createMachine({
 
 export type SessionSnapshot = SnapshotFrom<typeof sessionMachine>;
 
-/** A session that is in place, and of which nobody knows yet. */
+/** Returns a session that is set up but has not been announced yet. */
 export function newSession(): SessionSnapshot {
   return sessionMachine.resolveState({ value: "Opening", context: {} });
 }

@@ -4,7 +4,7 @@ import { describe } from "./lib/describe.ts";
 import { transitionRule } from "./lib/transition-rules.ts";
 import { released } from "./released.ts";
 
-/** The rule on `status` of each kind whose phase is the state of a chart. */
+/** Returns the `status` rule of each kind whose phase is the state of a statechart. */
 export function statusRules(): Readonly<Record<string, CelRule>> {
   return Object.fromEntries(
     kindCharts.map(({ kind, name, machine }) => [

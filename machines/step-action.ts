@@ -58,7 +58,7 @@ function setSteps(fields: moves.StepFields, { steps }: { steps: readonly ActionS
   return { ...fields, steps: [...steps] };
 }
 
-/** Out of time while a step is at work: says so until it has ended. */
+/** Records a timeout while a step is still active. */
 function runOut(fields: moves.StepFields, { message }: { message: string }): moves.StepFields {
   return { ...fields, reason: "Timeout", message: clip(message) };
 }
@@ -89,7 +89,7 @@ export const stepActionMachine = setup({
     ...chainGuards,
     stepsChanged: ({ context }, { steps }: { steps: readonly ActionStepStatus[] }) =>
       !jsonEqual(stepsOf(context.status), steps),
-    /** No step is at work, and it was the time that ended it. */
+    /** No step is active, and the timeout caused the stop. */
     ranOut: ({ context }) => !stepsOf(context.status).some(isActive) && context.status.reason === "Timeout",
   },
 }).createMachine({
@@ -182,5 +182,5 @@ export const stepActionMachine = setup({
 
 export type StepActionSnapshot = SnapshotFrom<typeof stepActionMachine>;
 
-/** How its state is stored. */
+/** Converts between the statechart's state and the stored status. */
 export const { restore: restoreStepAction, toStatus: stepActionStatus } = stored(stepActionMachine, StepStatus);

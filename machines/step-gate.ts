@@ -9,21 +9,21 @@ import { write } from "./lib/write.ts";
 import * as moves from "./step-status.ts";
 import { neverBegins } from "./work/turn.ts";
 
-/** Why a gate does not let anything through. */
+/** The reasons why a gate fails. */
 export const gateFailureReasons = ["GateStopped", "InvalidOutputParameters"] as const satisfies readonly Reason[];
 export type GateFailureReason = (typeof gateFailureReasons)[number];
 
 /** `now` is milliseconds since the epoch everywhere; the workflow-run controller fires every event. */
 export type StepGateEvent =
-  /** It is its turn; `deadline` is when it opens by itself (RFC 3339), `message` what it waits for. */
+  /** The job has reached the gate. `deadline` is when it resumes automatically (RFC 3339), and `message` explains the wait. */
   | { type: "START"; deadline?: string; message?: string; now: number }
   /** It is its turn, and a value in its message does not exist. */
   | { type: "CANNOT_START"; reason: moves.CannotStartReason; message: string; now: number }
   /** It will never be its turn. */
   | { type: "SKIP"; reason: moves.SkipReason; message: string; now: number }
-  /** Somebody lets pass, or its time is over; `outputs` are those that it has from now on. */
+  /** The gate was resumed, or its deadline passed. `outputs` are its final outputs. */
   | { type: "RESUME"; outputs?: Record<string, string>; now: number }
-  /** Somebody stops it, or its time is over and an output has no value. */
+  /** The gate was stopped, or its deadline passed while an output had no value. */
   | { type: "FAIL"; reason: GateFailureReason; message: string; now: number }
   /** Its job must end. */
   | { type: "CANCEL"; now: number };
@@ -33,7 +33,7 @@ export interface StepGateContext {
   status: moves.StepFields;
 }
 
-/** Waits from now on, and says for what. */
+/** Starts waiting, and records what the gate is waiting for. */
 function wait(fields: moves.StepFields, event: { deadline?: string; message?: string; now: number }): moves.StepFields {
   const { deadline, message = "waiting to be resumed", now } = event;
   return {
@@ -104,5 +104,5 @@ export const stepGateMachine = setup({
 
 export type StepGateSnapshot = SnapshotFrom<typeof stepGateMachine>;
 
-/** How its state is stored. */
+/** Converts between the statechart's state and the stored status. */
 export const { restore: restoreStepGate, toStatus: stepGateStatus } = stored(stepGateMachine, StepStatus);

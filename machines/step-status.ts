@@ -1,4 +1,4 @@
-/** What each move of a step writes: pure functions from the fields before to the fields after. */
+/** The status updates of a step's transitions, as pure functions from the old fields to the new fields. */
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { type Reason, type RunFailureReason, runFailureReasons } from "#api/reasons.ts";
 import { timestamp } from "#api/time.ts";
@@ -7,7 +7,7 @@ import { clip } from "./lib/text.ts";
 /** A step's status without its phase. */
 export type StepFields = Omit<StepStatus, "phase">;
 
-/** Why a step (or its job) cannot be started although its turn has come. */
+/** The reasons why a step or job that is due cannot start. */
 export const cannotStartReasons = [
   "ExpressionFailed",
   "ArtifactMissing",
@@ -18,7 +18,7 @@ export const cannotStartReasons = [
 ] as const satisfies readonly Reason[];
 export type CannotStartReason = (typeof cannotStartReasons)[number];
 
-/** Why a step will never be started. */
+/** The reasons why a step is skipped. */
 export const skipReasons = [
   "ConditionNotMet",
   "StepFailed",
@@ -35,20 +35,20 @@ export const skipReasons = [
 ] as const satisfies readonly Reason[];
 export type SkipReason = (typeof skipReasons)[number];
 
-/** Why a Run that was not asked to end failed. */
+/** The reasons why a Run can fail without being terminated. */
 export type RunFailedReason = Exclude<RunFailureReason, "Cancelled">;
 export const runFailedReasons = runFailureReasons.filter((reason) => reason !== "Cancelled");
 
 type Outputs = Readonly<Record<string, string>>;
 
-/** How a child Run ended; the times are its own (RFC 3339), `now` stands in when it has none. */
+/** The outcome of a child Run, with the Run's times (RFC 3339). `now` is the fallback for a missing time. */
 export interface RunEnd {
   readonly exitCode?: number;
   /** Attempts that the Run took. */
   readonly attempt?: number;
   readonly startTime?: string;
   readonly completionTime?: string;
-  /** What it wrote, however it ended. */
+  /** The outputs that the Run wrote, whether or not it succeeded. */
   readonly outputs?: Outputs;
   readonly now: number;
 }
@@ -70,23 +70,23 @@ export function start(fields: StepFields, { runName }: { runName: string }): Ste
   return { ...fields, attempt: fields.attempt ?? 1, runName };
 }
 
-/** Records another name for the Run; the one before was not ours, or never ran. */
+/** Records a new name for the Run, because the previous name was taken or its Run never ran. */
 export function rename(fields: StepFields, { runName }: { runName: string }): StepFields {
   const { startTime: _, ...rest } = silent(fields);
   return { ...rest, runName, collision: (fields.collision ?? 0) + 1 };
 }
 
-/** What was seen of a Run that has not ended. */
+/** An observation of an unfinished Run. */
 export interface Sight {
   readonly startTime: string;
-  /** Of a Run that was tried before: the number of its attempt. */
+  /** The attempt number, if the Run has been retried. */
   readonly attempt?: number;
   /** With a reason when it waits for something (its own `status.reason`). */
   readonly reason?: string;
   readonly message?: string;
 }
 
-/** Whether {@link see} would say something new. */
+/** Whether {@link see} would change the status. */
 export function isNews(fields: StepFields, { attempt, reason, message }: Sight): boolean {
   return (
     !wasSeen(fields) ||
@@ -96,7 +96,7 @@ export function isNews(fields: StepFields, { attempt, reason, message }: Sight):
   );
 }
 
-/** Records that the Run exists and what it waits for. */
+/** Records that the Run exists, and why it is waiting. */
 export function see(fields: StepFields, seen: Sight): StepFields {
   return {
     ...silent(fields),
@@ -127,7 +127,7 @@ export function cancel(fields: StepFields, end: RunEnd & { message: string }): S
   return fail(fields, { ...end, reason: "Cancelled", continued: false });
 }
 
-/** It had to end, and there is no Run that could. */
+/** Cancels a step that has no Run to terminate. */
 export function cancelMissing(fields: StepFields, { now }: { now: number }): StepFields {
   return cancel(fields, { message: `Run ${fields.runName} does not exist or was deleted`, now });
 }

@@ -8,8 +8,8 @@ import { type AbsenceEvent, childGuards, followsChild } from "./work/child.ts";
 import { neverBegins } from "./work/turn.ts";
 
 /**
- * Events of a step that is one child Run. All but START, CANNOT_START, SKIP and CANCEL tell what was seen of that
- * Run; `now` is milliseconds since the epoch. The workflow-run controller fires every one.
+ * The events of a step that has one child Run. The workflow-run controller sends every event. All except START, CANNOT_START,
+ * SKIP and CANCEL report an observation of the Run. `now` is milliseconds since the epoch.
  */
 export type StepEvent =
   /** It is its turn; `runName` is the name of the Run to create. */
@@ -21,22 +21,22 @@ export type StepEvent =
   /** The Run exists and has not ended. */
   | ({ type: "CHILD_SEEN" } & moves.Sight)
   | ({ type: "CHILD_SUCCEEDED" } & moves.RunEnd)
-  /** `continued`: by its `continue-on-error` that is no failure of the job. */
+  /** `continued` is true if `continue-on-error` prevents the failure from failing the job. */
   | ({ type: "CHILD_FAILED"; reason: moves.RunFailedReason; message: string; continued?: boolean } & moves.RunEnd)
   | ({ type: "CHILD_CANCELLED"; message: string } & moves.RunEnd)
   | AbsenceEvent<{ runName: string }>
-  /** The Run was never claimed and its workspace was replaced; `runName` is the name of the Run that takes its place. */
+  /** The Run was never claimed, and its workspace was replaced. `runName` is the name of the replacement Run. */
   | { type: "REPLACE"; runName: string; message: string; now: number }
   /** It must end; fired again as long as the Run has not been asked to. */
   | { type: "CANCEL" };
 
 /** `step` is the name of the step. */
 export type StepEffect =
-  /** Create the child Run of that name; an existing one with our owner reference is the same Run. */
+  /** Create the child Run. An existing Run with that name and the right owner reference is reused. */
   | { type: "createRun"; step: string; runName: string }
   /** Ask the child Run to end (`spec.termination`). */
   | { type: "cancelRun"; step: string; runName: string }
-  /** Delete the child Run, as long as nobody has claimed it (UID and resourceVersion as preconditions). */
+  /** Delete the child Run, provided that no agent has claimed it (UID and resourceVersion are preconditions). */
   | { type: "deleteRun"; step: string; runName: string };
 
 export interface StepContext {
@@ -188,5 +188,5 @@ export function newStep(name: string): StepStatus {
   return { name, phase: "Waiting" };
 }
 
-/** How its state is stored. */
+/** Converts between the statechart's state and the stored status. */
 export const { restore: restoreStep, toStatus: stepStatus } = stored(stepMachine, StepStatus);

@@ -9,7 +9,7 @@ import { stored } from "./lib/persist.ts";
 import { clip } from "./lib/text.ts";
 import { write } from "./lib/write.ts";
 
-/** Why an action is refused. */
+/** The reasons why a WorkflowAction is rejected. */
 export const actionFailureReasons = [
   "WorkflowNotFound",
   "WorkflowCompleted",
@@ -100,7 +100,7 @@ export const workflowActionMachine = setup({
 
 export type WorkflowActionSnapshot = SnapshotFrom<typeof workflowActionMachine>;
 
-/** How its state is stored; without a status the action has just been created. */
+/** Converts between the statechart's state and the stored status. A WorkflowAction without a status is new. */
 export const { restore: restoreWorkflowAction, toStatus: workflowActionStatus } = stored(
   workflowActionMachine,
   WorkflowActionStatus,

@@ -28,7 +28,7 @@ const moveAction = (...events: StepActionEvent[]): StepStatus =>
     ),
   );
 
-test("a job with a matrix says how many instances it has and ends with the outputs of all", () => {
+test("a matrix job reports its number of instances and ends with their merged outputs", () => {
   expect(
     moveMatrix({ type: "EXPAND", instances: 3, now }, { type: "INSTANCES_SUCCEEDED", outputs: { v: "1" }, now }),
   ).toEqual({ phase: "Succeeded", instances: 3, startTime: time, completionTime: time, outputs: { v: "1" } });
@@ -42,13 +42,13 @@ test("a used Workflow that failed is tried again under another attempt, and the 
   expect(again).not.toHaveProperty("workflowRunName");
 });
 
-test("a used Workflow that was seen and is gone was deleted", () => {
+test("a child WorkflowRun that was observed and is now missing counts as deleted", () => {
   const seen = moveCall(called, { type: "CHILD_SEEN", startTime: time });
   expect(moveCall(seen, { type: "CHILD_MISSING", now })).toMatchObject({ phase: "Failed", reason: "ChildDeleted" });
   expect(moveCall(called, { type: "CHILD_MISSING", now })).toEqual(called);
 });
 
-test("an Action that is out of time ends its step at work first, and has failed then", () => {
+test("an Action that times out stops its running step and then fails", () => {
   const start: StepActionEvent = { type: "START", steps: ["a", "b"], now };
   const atWork: StepActionEvent = { type: "STEPS", steps: [{ ...newStep("a"), phase: "Running" }, newStep("b")] };
   const timeOut: StepActionEvent = { type: "TIME_OUT", message, now };

@@ -8,35 +8,35 @@ export type WorkflowRunEvent =
   | { type: "FREEZE"; name: string }
   /** The graph is known: `jobs` are the ids of its jobs, `snapshotRef` names the frozen copy if there is one. */
   | { type: "START"; jobs: readonly string[]; snapshotRef?: string; displayName?: string; now: number }
-  /** It cannot be run as it is written, or what it refers to does not exist. */
+  /** The workflow is invalid, or refers to something that does not exist. */
   | { type: "INVALID"; reason: moves.InvalidReason; message: string; now: number }
-  /** Its jobs, and its places in concurrency groups, as their machines left them. */
+  /** The updated jobs and concurrency group entries, as computed by their statecharts. */
   | ({ type: "JOBS" } & moves.Members)
-  /** Derived: every job ended well (see derive.ts); `outputs` are the run's own. */
+  /** Derived: every job succeeded (see derive.ts). `outputs` are the run's outputs. */
   | { type: "JOBS_SUCCEEDED"; outputs?: Record<string, string>; now: number }
-  /** Every job ended well, but an output of the run has no value or does not fit. */
+  /** Every job succeeded, but an output of the run has no value or is too large. */
   | { type: "OUTPUTS_FAILED"; reason: OutputsFailedReason; message: string; now: number }
-  /** Derived: every job ended, not all of them well. */
+  /** Derived: every job finished, and at least one did not succeed. */
   | { type: "JOB_FAILED"; outputs?: Record<string, string>; now: number }
   /** Derived: it is stopping and every job has ended. */
   | { type: "JOBS_ENDED"; outputs?: Record<string, string>; now: number }
   /** It has taken longer than spec.timeout. */
   | { type: "TIME_OUT"; message: string; outputs?: Record<string, string>; now: number }
-  /** Somebody wants it to end; jobs that clean up may still run. `bySpec`: asked for by spec.shutdown. */
+  /** A stop was requested, and cleanup jobs can still run. `bySpec` is true if the request came from spec.shutdown. */
   | { type: "STOP"; message: string; bySpec?: true; now: number }
-  /** Somebody wants it to end at once. */
+  /** Immediate termination was requested. */
   | { type: "TERMINATE"; message: string; outputs?: Record<string, string>; bySpec?: true; now: number }
   /** Nothing new is to start. */
   | { type: "SUSPEND"; now: number }
-  /** It is to go on. */
+  /** A resume was requested. */
   | { type: "RESUME"; now: number }
   /** spec.suspend is true, and was not when it was last honoured. */
   | { type: "SPEC_SUSPEND"; now: number }
-  /** spec.suspend is not true any more. */
+  /** spec.suspend is no longer true. */
   | { type: "SPEC_RESUME"; now: number }
   /**
-   * It is to go on after its end: `jobs` with another attempt of each that runs again; `inputs` are those of the new attempt, if it has
-   * others; `suspend` and `shutdown` as the spec has them.
+   * A finished run is retried. `jobs` includes a new attempt of each job that reruns. `inputs` is set if the inputs changed.
+   * `suspend` and `shutdown` are the current values in the spec.
    */
   | {
       type: "RETRY";
@@ -46,13 +46,13 @@ export type WorkflowRunEvent =
       shutdown?: moves.Shutdown;
       now: number;
     }
-  /** What this pass made of WorkflowActions: to be stored together with the effects. */
+  /** The results of the WorkflowActions that this reconcile processed, to be stored together with their effects. */
   | { type: "RECORD_ACTIONS"; records: readonly AppliedAction[] }
-  /** Recorded actions whose own status is written, or that are gone, as a live read has confirmed. */
+  /** A live read has confirmed that these WorkflowActions have their status written or were deleted. */
   | { type: "FORGET_ACTIONS"; uids: readonly string[] }
-  /** A running job waits for a place for its files. */
+  /** A running job is waiting for its workspace. */
   | { type: "WORKSPACE_WAITS"; message: string; now: number }
-  /** No running job waits for that any more. */
+  /** No running job is waiting for its workspace any longer. */
   | { type: "WORKSPACE_READY"; now: number };
 
 export type WorkflowRunEffect =

@@ -1,4 +1,4 @@
-/** What each move of a WorkflowRun writes: pure functions from the fields before to the fields after. */
+/** The status updates of a WorkflowRun's transitions, as pure functions from the old fields to the new fields. */
 import { type ConditionState, findCondition, setCondition } from "#api/conditions.ts";
 import { jsonEqual } from "#api/json.ts";
 import type { AppliedAction, ConcurrencyStatus, JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
@@ -18,7 +18,7 @@ export type WorkflowRunFields = Omit<WorkflowRunStatus, "phase">;
 
 type Jobs = Record<string, JobStatus>;
 
-/** Why a WorkflowRun cannot be started. */
+/** The reasons why a WorkflowRun cannot start. */
 export const invalidReasons = [
   "InvalidWorkflow",
   "WorkflowNotFound",
@@ -26,7 +26,7 @@ export const invalidReasons = [
 ] as const satisfies readonly Reason[];
 export type InvalidReason = (typeof invalidReasons)[number];
 
-/** When a run ends, and what its jobs wrote until then. */
+/** The end time of a run, and the outputs that its jobs wrote until then. */
 interface End {
   readonly outputs?: Readonly<Record<string, string>>;
   readonly now: number;
@@ -55,7 +55,7 @@ export function start(
   };
 }
 
-/** What has a chart of its own in the status. */
+/** The parts of the status that have separate statecharts. */
 export interface Members {
   readonly jobs: Jobs;
   readonly concurrency?: ConcurrencyStatus[];
@@ -89,7 +89,7 @@ export function failByJob(fields: WorkflowRunFields, when: End): WorkflowRunFiel
   return fail(fields, { ...why, ...when });
 }
 
-/** Why a run with these jobs cannot succeed any more: the job that ended first of those that ended badly. Undefined while it can. */
+/** Returns why the run can no longer succeed, based on the first job that failed. Undefined if it can still succeed. */
 export function whyBad(
   jobs: Readonly<Record<string, JobStatus>>,
 ): { readonly reason: Reason; readonly message: string } | undefined {
@@ -98,7 +98,7 @@ export function whyBad(
   return { reason: reasonOf(job.reason), message: notSucceeded(`job ${id}`, job) };
 }
 
-/** Asked to end: says why while it does. */
+/** Starts stopping the run, and records the reason. */
 export function stop(
   fields: WorkflowRunFields,
   { reason, message }: { reason: CancelReason; message: string },
@@ -106,11 +106,11 @@ export function stop(
   return { ...fields, reason, message: clip(message) };
 }
 
-/** How a run can be asked to end, and what it says of itself then. */
+/** The reason that a run reports for each kind of shutdown. */
 const shutdownReasons = { Stop: "Stopped", Terminate: "Terminated" } as const;
 export type Shutdown = keyof typeof shutdownReasons;
 
-/** Asked to end by somebody. What stands there already is not taken back: a run that is out of time stays that. */
+/** Records a shutdown request. An existing reason is kept, so a run that timed out still reports TimedOut. */
 export function shutDown(
   fields: WorkflowRunFields,
   { shutdown, message, bySpec }: { shutdown: Shutdown; message: string; bySpec?: true },
@@ -140,7 +140,7 @@ export function resume(fields: WorkflowRunFields, { now }: { now: number }): Wor
   return set(rest, { type: "Suspended", status: "False", reason: "Resumed", message: "the run was resumed" }, now);
 }
 
-/** Notes that `spec.suspend` was looked at, and does what it says now. */
+/** Records the observed value of `spec.suspend`, and applies it. */
 export function followSpec(
   fields: WorkflowRunFields,
   { wanted, now }: { wanted: boolean; now: number },
@@ -150,7 +150,7 @@ export function followSpec(
   return wanted ? suspend(noted, { now }) : resume(noted, { now });
 }
 
-/** Goes on with these jobs: nothing of the end is left, and time begins to count anew. */
+/** Restarts the run with these jobs. The previous outcome is cleared, and the timeout restarts. */
 export function retry(
   fields: WorkflowRunFields,
   again: {
@@ -174,13 +174,13 @@ export function retry(
     jobs,
     progress: progressOf(jobs),
     ...(kept.length > 0 && { conditions: kept }),
-    // What the spec still says was said of the attempt before.
+    // The values that are still in the spec applied to the previous attempt.
     ...(suspend !== undefined && { observedSpecSuspend: suspend }),
     ...(shutdown !== undefined && { observedSpecShutdown: shutdown }),
   };
 }
 
-/** Writes down what was made of actions, before they are told. */
+/** Records the results of WorkflowActions before their status is updated. */
 export function record(
   fields: WorkflowRunFields,
   { records }: { records: readonly AppliedAction[] },
@@ -193,20 +193,20 @@ export function knowsAny(fields: WorkflowRunFields, uids: readonly string[]): bo
   return fields.appliedActions?.some(({ uid }) => uids.includes(uid)) ?? false;
 }
 
-/** Forgets actions that have been told, or are gone. */
+/** Removes the records of WorkflowActions that have been updated or deleted. */
 export function forgetActions(fields: WorkflowRunFields, { uids }: { uids: readonly string[] }): WorkflowRunFields {
   const { appliedActions = [], ...rest } = fields;
   const left = appliedActions.filter(({ uid }) => !uids.includes(uid));
   return left.length === 0 ? rest : { ...rest, appliedActions: left };
 }
 
-/** Ended as asked: the reason is the one that stands there since. */
+/** Finishes stopping the run, and keeps the recorded reason. */
 export function stopped(fields: WorkflowRunFields, when: End): WorkflowRunFields {
   const reason = cancelReasons.find((each) => each === fields.reason) ?? "TimedOut";
   return fail(fields, { reason, message: fields.message ?? "", ...when });
 }
 
-/** The condition of a run that has a job without a place for its files. */
+/** Returns the condition for a run in which a job is waiting for its workspace. */
 export function workspaceWaits(message: string): ConditionState {
   return { type: "WorkspaceReady", status: "False", reason: "WorkspaceCapacity", message: clip(message) };
 }
@@ -218,29 +218,29 @@ const workspaceReady = {
   message: "the files of all running jobs are available",
 } as const satisfies ConditionState;
 
-/** A job waits for a place for its files. */
+/** Records that a job is waiting for its workspace. */
 export function waitForWorkspace(fields: WorkflowRunFields, event: { message: string; now: number }) {
   return set(fields, workspaceWaits(event.message), event.now);
 }
 
-/** No job waits for a place for its files any more. */
+/** Records that no job is waiting for its workspace any longer. */
 export function endWaiting(fields: WorkflowRunFields, { now }: { now: number }): WorkflowRunFields {
   return set(fields, workspaceReady, now);
 }
 
 /** Whether the condition would change by being set. */
-export function isNews(fields: WorkflowRunFields, says: ConditionState): boolean {
-  const old = findCondition(fields.conditions, says.type);
-  return old?.status !== says.status || old.reason !== says.reason || old.message !== says.message;
+export function isNews(fields: WorkflowRunFields, condition: ConditionState): boolean {
+  const old = findCondition(fields.conditions, condition.type);
+  return old?.status !== condition.status || old.reason !== condition.reason || old.message !== condition.message;
 }
 
-/** Whether a job was said to wait for a place for its files. */
+/** Whether the status reports that a job is waiting for its workspace. */
 export function waited(fields: WorkflowRunFields): boolean {
   return findCondition(fields.conditions, "WorkspaceReady")?.status === "False";
 }
 
-function set(fields: WorkflowRunFields, says: ConditionState, now: number): WorkflowRunFields {
-  return { ...fields, conditions: [...setCondition(fields.conditions, says, now)] };
+function set(fields: WorkflowRunFields, condition: ConditionState, now: number): WorkflowRunFields {
+  return { ...fields, conditions: [...setCondition(fields.conditions, condition, now)] };
 }
 
 function ended(
@@ -249,7 +249,7 @@ function ended(
   why: Why,
 ): WorkflowRunFields {
   const { reason, message, now, outputs = {} } = why;
-  // Nobody waits for a place for files any more.
+  // No job is waiting for its workspace any longer.
   const conditions = fields.conditions?.filter((each) => each.type !== "WorkspaceReady" || each.status === "True");
   const rest = {
     ...fields,
@@ -260,7 +260,7 @@ function ended(
   return set({ ...first, completionTime: timestamp(now) }, { type: "Finished", status: "True", reason, message }, now);
 }
 
-/** Reasons of a job that say more about the run than JobFailed does. */
+/** Job reasons that describe the run's failure better than JobFailed does. */
 function reasonOf(job: string | undefined): Reason {
   return (["WorkspaceLost", ...cannotStartReasons] as const).find((reason) => reason === job) ?? "JobFailed";
 }

@@ -30,7 +30,7 @@ const charts = setup({
     createSnapshot: emit((_, { name }: { name: string }) => ({ type: "createSnapshot" as const, name })),
   },
   guards: {
-    /** A job differs from what stands there. */
+    /** A job differs from the stored status. */
     jobsChanged: ({ context }, members: moves.Members) => moves.jobsChanged(context.status, members),
     everyJobSucceeded: ({ context }) => sumOfJobs(Object.values(context.status.jobs ?? {})) === "Succeeded",
     aJobFailed: ({ context }) => sumOfJobs(Object.values(context.status.jobs ?? {})) === "Failed",
@@ -47,10 +47,10 @@ const charts = setup({
     notTerminated: ({ context }) => context.status.shutdown !== "Terminate",
     /** One of these actions is recorded. */
     knowsAny: ({ context }, { uids }: { uids: readonly string[] }) => moves.knowsAny(context.status, uids),
-    /** The condition WorkspaceReady does not say this yet. */
+    /** The WorkspaceReady condition does not report this yet. */
     waitIsNews: ({ context }, { message }: { message: string }) =>
       moves.isNews(context.status, moves.workspaceWaits(message)),
-    /** The condition WorkspaceReady says that a job waits. */
+    /** The WorkspaceReady condition reports that a job is waiting. */
     waited: ({ context }) => moves.waited(context.status),
   },
 });
@@ -346,7 +346,7 @@ const chart = charts.createStateConfig({
       },
     },
   },
-  // In every state: actions are stored with their outcome before they are told, and forgotten afterwards.
+  // In every state, WorkflowActions are recorded with their outcome before their status is updated, and removed afterwards.
   on: {
     RECORD_ACTIONS: {
       actions: write(moves.record),
@@ -373,7 +373,7 @@ export const workflowRunMachine = charts.createMachine({
 
 export type WorkflowRunSnapshot = SnapshotFrom<typeof workflowRunMachine>;
 
-/** How its state is stored; without a status the run has just been created. */
+/** Converts between the statechart's state and the stored status. A run without a status is new. */
 export const { restore: restoreWorkflowRun, toStatus: workflowRunStatus } = stored(
   workflowRunMachine,
   WorkflowRunStatus,

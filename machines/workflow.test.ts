@@ -82,7 +82,7 @@ test("a Run that is replaced is deleted under its old name before the new one is
   expect(status).toEqual({ name: "test", phase: "Running", attempt: 1, runName: "r2", collision: 1 });
 });
 
-test("what the Run waits for is shown and goes when it runs", () => {
+test("a step reports why its Run is waiting until the Run starts", () => {
   const waits = moveStep(ordered, { type: "CHILD_SEEN", startTime: time, reason: "WorkspaceNotBound", message }).status;
   expect(waits).toMatchObject({ reason: "WorkspaceNotBound", message, startTime: time });
   const runs = moveStep(waits, { type: "CHILD_SEEN", startTime: "2026-07-06T12:00:09.000000Z" }).status;
@@ -95,7 +95,7 @@ test("the times of a step are those of its Run", () => {
   expect(status).toMatchObject({ phase: "Succeeded", exitCode: 0, startTime, completionTime });
 });
 
-test("a Run that somebody cancelled fails its step, unless the workflow had asked for it", () => {
+test("a cancelled Run fails its step, unless the workflow requested the cancellation", () => {
   const ended: StepEvent = { type: "CHILD_CANCELLED", message, now };
   expect(moveStep(seen, ended).status).toMatchObject({ phase: "Failed", reason: "Cancelled" });
   expect(moveStep(seen, { type: "CANCEL" }, ended)).toMatchObject({
@@ -128,7 +128,7 @@ test("steps that never ran end with their job", () => {
   });
 });
 
-test("a job fails by its step once all have ended, and its own continue-on-error is noted", () => {
+test("a failed step fails its job once all steps have ended, and the job's continue-on-error is recorded", () => {
   const cleaned = { ...ordered, name: "clean", phase: "Succeeded", completionTime: time } as const;
   const { status } = moveJob(
     working,
@@ -145,7 +145,7 @@ test("a job fails by its step once all have ended, and its own continue-on-error
   });
 });
 
-test("a job quotes the first line of what a step says: the step has the rest", () => {
+test("a job quotes only the first line of a step's message", () => {
   const said = "exit code 3: one\ntwo";
   const bad = moveStep(seen, { type: "CHILD_FAILED", reason: "ExitNonZero", message: said, now }).status;
   const { status } = moveJob(working, { type: "STEPS", steps: [bad] }, { type: "STEP_FAILED", now });
@@ -275,7 +275,7 @@ test("a run out of time is over once its jobs are", () => {
   expect(moveRun(started, out).status).toMatchObject({ phase: "Failed", reason: "TimedOut", progress: "2/2" });
 });
 
-test("what a run waits for is said while it waits and not at its end", () => {
+test("a run reports what it waits for, and clears the report when it ends", () => {
   const waits = moveRun(started, { type: "WORKSPACE_WAITS", message, now }).status;
   expect(waits.conditions).toMatchObject([{ type: "WorkspaceReady", status: "False", reason: "WorkspaceCapacity" }]);
   const jobs = { build: good, deploy: good };

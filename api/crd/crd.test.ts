@@ -5,7 +5,7 @@ import { customResourceDefinition } from "./crd.ts";
 import { type Kind, kinds } from "./kinds.ts";
 import { type Structural, structural } from "./structural.ts";
 import { parseRule } from "./testing/rule-tokens.ts";
-import { schemaFaults, walk } from "./testing/schema-faults.ts";
+import { schemaViolations, walk } from "./testing/schema-violations.ts";
 
 const every = Object.entries(kinds).map(([kind, entry]) => [kind as Kind, entry] as const);
 const schemaOf = (kind: Kind) => customResourceDefinition(kinds[kind]).spec.versions[0].schema.openAPIV3Schema;
@@ -13,8 +13,8 @@ const schemaOf = (kind: Kind) => customResourceDefinition(kinds[kind]).spec.vers
 test.each(every)("the schema of %s is structural, bounded, and described to the last field", (kind) => {
   const schema = schemaOf(kind);
   const { spec = {}, status = {} } = schema.properties ?? {};
-  expect(schemaFaults(spec)).toEqual([]);
-  expect(schemaFaults(status)).toEqual([]);
+  expect(schemaViolations(spec)).toEqual([]);
+  expect(schemaViolations(status)).toEqual([]);
   expect(schema.required).toEqual(["spec"]);
   expect(walk(schema).length).toBeGreaterThan(15);
 });
@@ -57,8 +57,8 @@ test.each([
   ["string(self.a) == ''", "name string"],
   ["now == self.a", "name now"],
   ['self.a == "x"', 'cannot read ""x""'],
-])("a rule with more than that is seen: %s", (rule, fault) => {
-  expect(parseRule(rule).faults).toContain(fault);
+])("a rule with more than that is seen: %s", (rule, violation) => {
+  expect(parseRule(rule).faults).toContain(violation);
 });
 
 test("the form of the transition rules is allowed", () => {
@@ -79,7 +79,7 @@ test("the form of the transition rules is allowed", () => {
   });
 });
 
-test("faults of a schema are found", () => {
+test("violations of a schema are found", () => {
   const described = (node: Structural): Structural => ({ description: "x", ...node });
   const cases: Record<string, Structural> = {
     "no type": {},
@@ -108,10 +108,10 @@ test("faults of a schema are found", () => {
       items: { type: "array", maxItems: 1, items: { type: "boolean" } },
     },
   };
-  for (const [name, node] of Object.entries(cases)) expect(schemaFaults(node), name).not.toEqual([]);
+  for (const [name, node] of Object.entries(cases)) expect(schemaViolations(node), name).not.toEqual([]);
 });
 
-test("a schema keyword that CRDs do not have is refused where it stands", () => {
+test("a schema keyword that CRDs do not support is rejected with its path", () => {
   const schema = Type.Object({ list: Type.Array(Type.Object({ id: Type.String({ contentEncoding: "base64" }) })) });
   expect(() => structural(schema)).toThrow("$.list[].id: a structural schema must not contain contentEncoding");
 });

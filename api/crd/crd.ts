@@ -4,7 +4,7 @@ import { withGoFields } from "../unsupported/go-fields.ts";
 import type { Column, KindEntry } from "./kinds.ts";
 import { type Structural, structural } from "./structural.ts";
 
-/** apiextensions.k8s.io/v1 CustomResourceDefinition, as far as ours use it. */
+/** The parts of an apiextensions.k8s.io/v1 CustomResourceDefinition that kruntimes uses. */
 export interface CustomResourceDefinition {
   readonly apiVersion: "apiextensions.k8s.io/v1";
   readonly kind: "CustomResourceDefinition";
@@ -42,8 +42,8 @@ export interface CustomResourceVersion {
 }
 
 /**
- * The CustomResourceDefinition of a kind. `transition` is the rule that its statechart puts on `status`: only moves of the
- * chart are accepted, whoever sends them. It is a parameter because charts are built on this folder.
+ * Builds the CustomResourceDefinition of a kind. `transition` is the rule that restricts `status` to the transitions of the
+ * kind's statechart. It is a parameter because the statecharts depend on this folder.
  */
 export function customResourceDefinition(entry: KindEntry, transition?: CelRule): CustomResourceDefinition {
   const { kind, plural } = entry.resource;
@@ -109,7 +109,7 @@ function objectSchema(entry: KindEntry, transition: CelRule | undefined): Struct
   };
 }
 
-/** A CRD may say nothing of metadata but the form of names (apiextensions.k8s.io/v1). */
+/** The only part of metadata that a CRD can constrain is the name (apiextensions.k8s.io/v1). */
 function metadataSchema({ name }: KindEntry): Structural {
   if (name === undefined) return { type: "object" };
   return {

@@ -35,7 +35,7 @@ export interface NameBounds {
   readonly why: string;
 }
 
-/** All that a CustomResourceDefinition and the reference say about a kind beyond its fields. */
+/** Everything other than the fields that is needed to generate the CRD and the reference of a kind. */
 export interface KindEntry {
   readonly resource: OwnResource<KubeObject>;
   readonly shortNames: readonly string[];
@@ -45,7 +45,7 @@ export interface KindEntry {
   readonly columns: readonly Column[];
   /** Paths that field selectors may use, beside metadata.name and metadata.namespace. */
   readonly selectable: readonly string[];
-  /** Types of the conditions in its status, with what True means. */
+  /** The condition types in the kind's status, each with the meaning of True. */
   readonly conditions: Readonly<Record<string, string>>;
   readonly name?: NameBounds;
   readonly scale?: true;
@@ -72,7 +72,7 @@ const count = (name: string, jsonPath: string, description: string): Column => (
 const wide = (column: Column): Column => ({ ...column, priority: 1 });
 const condition = (type: string) => `.status.conditions[?(@.type=="${type}")].status`;
 const phase = text("Phase", ".status.phase", "Current phase.");
-/** Only while it is false: afterwards the condition has another reason, or is gone. */
+/** Matches only while the condition is false. Afterwards, the condition has another reason or is removed. */
 const lacking = '.status.conditions[?(@.reason=="WorkspaceCapacity")]';
 const reason = text("Reason", ".status.reason", "Machine-readable reason for the current state.");
 
@@ -242,7 +242,7 @@ export const kinds = {
 
 export type Kind = keyof typeof kinds;
 
-/** Whether a name is one of our kinds. */
+/** Whether a name is a kruntimes kind. */
 export function isKind(kind: string): kind is Kind {
   return Object.hasOwn(kinds, kind);
 }

@@ -69,8 +69,8 @@ export function structural(schema: TSchema, path = "$"): Structural {
   const node: Record<string, unknown> = {};
   for (const keyword of before) {
     const value: unknown = schema[keyword];
-    const says = value !== undefined && !(keyword === "required" && Array.isArray(value) && value.length === 0);
-    if (says) node[keyword] = structuredClone(value);
+    const isSet = value !== undefined && !(keyword === "required" && Array.isArray(value) && value.length === 0);
+    if (isSet) node[keyword] = structuredClone(value);
   }
   const { properties, additionalProperties, items } = schema as Nested;
   return {

@@ -1,7 +1,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { Enum, ObjectName, RelativePath, Time } from "../schema.ts";
 
-/** Where the bytes of an artifact are: coordinates, not an authorization. */
+/** The location of an artifact. Having a reference does not grant access to the artifact. */
 export const ArtifactRef = Type.Object(
   {
     name: Type.String({ description: "File name of the artifact.", minLength: 1, maxLength: 255 }),

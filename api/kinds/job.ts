@@ -4,12 +4,12 @@ import { AnyValue, AtomicList, Duration, Enum, MapOf, WorkingPath } from "../sch
 /** Ids of jobs and names of steps. */
 export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
 
-/** A key of GitHub Actions that we do not support: declared so that it survives pruning, refused by admission. */
+/** An unsupported GitHub Actions key. It is declared so that it survives pruning and admission can reject it. */
 const foreign = () =>
   Type.Optional(AnyValue({ description: "Not supported. An object that sets this field is rejected." }));
 
 const Expression = (description: string, maxLength = 8192) => Type.String({ description, maxLength });
-/** Values may be numbers and truth values, as people write them: `PORT: 8080`. */
+/** Values can be numbers and booleans, so that `PORT: 8080` works. */
 const Env = () =>
   Type.Optional(
     MapOf(AnyValue(), {
@@ -17,7 +17,7 @@ const Env = () =>
       maxProperties: 256,
     }),
   );
-/** `if: false` is no text. */
+/** Accepts any value, because `if: false` is not a string. */
 const Condition = () =>
   Type.Optional(
     AnyValue({ description: "Condition under which the job or step runs, as an expression or a boolean." }),
@@ -131,7 +131,7 @@ export const StepSpec = Type.Object(
     run: Type.Optional(Type.String({ description: "Script to run.", minLength: 1, maxLength: 262144 })),
     shell: Shell(),
     "working-directory": Directory(),
-    // Checked by admission, which can tell what to write instead of an action of GitHub.
+    // Validated by admission, which can suggest a replacement for a GitHub action.
     uses: Type.Optional(Type.String({ description: "Name of the Action to run.", minLength: 1, maxLength: 253 })),
     with: With(),
     suspend: Type.Optional(

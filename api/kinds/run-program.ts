@@ -1,4 +1,4 @@
-/** What a Run executes, and how. */
+/** The schemas for a Run's source and execution mode. */
 import { Type } from "@sinclair/typebox";
 import { AtomicList, Duration, ObjectName, Quantity, WorkingPath } from "../schema.ts";
 

@@ -4,7 +4,7 @@ import { Causes, Conditions, Enum, immutable, MapOf, ObjectName, ObservedGenerat
 
 export const workflowActionPhases = ["Pending", "Succeeded", "Failed"] as const;
 
-/** What the workflow controller can do; `spec.action` is open for more. */
+/** The actions that the workflow controller supports. The schema of `spec.action` allows future additions. */
 export const workflowActionVerbs = ["Suspend", "Resume", "Stop", "Terminate", "Retry"] as const;
 export type WorkflowActionVerb = (typeof workflowActionVerbs)[number];
 

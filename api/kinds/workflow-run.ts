@@ -83,7 +83,10 @@ const reason = () =>
 const message = () =>
   Type.Optional(Type.String({ description: "Human-readable details about the current state.", maxLength: 4096 }));
 
-/** A failure that `continue-on-error` makes none for what is around it: the phase is GitHub's outcome, with this mark its conclusion. */
+/**
+ * Marks a failure that `continue-on-error` tolerates. The phase corresponds to GitHub's outcome, and the phase together with this
+ * flag corresponds to GitHub's conclusion.
+ */
 const continued = (what: string, group: string) =>
   Type.Optional(
     Type.Boolean({

@@ -3,13 +3,13 @@ import type { Kind } from "../crd/kinds.ts";
 /** A field, or a value of a field, that no code honours. */
 export interface Unsupported {
   readonly kind: Kind;
-  /** Path of the field; `*` stands for every member of a map and every item of a list. */
+  /** The path of the field. `*` matches every entry of a map and every item of a list. */
   readonly path: string;
-  /** Whether this value of the field is meant; absent means any. */
+  /** Whether the entry applies to this value. If absent, it applies to every value. */
   readonly when?: (value: unknown) => boolean;
-  /** What is wrong, without the path. */
+  /** The problem, without the path. */
   readonly message: string;
-  /** What to write instead. */
+  /** How to fix the problem. */
   readonly advice: string;
 }
 

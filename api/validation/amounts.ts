@@ -3,7 +3,7 @@ import { qualifiedName } from "../names.ts";
 import { wholeNumber } from "../quantity.ts";
 import { invalid } from "./rule.ts";
 
-/** Checks named amounts of logical capacity: whole numbers of 0 or more, and at least one place for Runs. */
+/** Checks that amounts of logical capacity are non-negative integers, and that `runs` is at least 1. */
 export function checkAmounts(
   path: readonly string[],
   amounts: Readonly<Record<string, number | string>> | undefined,

@@ -1,6 +1,6 @@
 /**
- * Admission rules that need no other object: what a schema cannot say, and what no code honours yet. Rules about the graph of a
- * workflow and its expressions are not here; their errors have the same shape and are appended by the caller.
+ * Admission rules that need no other object: constraints that a schema cannot express, and unsupported fields. The rules for a
+ * workflow's graph and expressions are elsewhere. Their errors have the same shape, and the caller appends them.
  */
 
 import { type Kind, kinds } from "../crd/kinds.ts";
@@ -59,7 +59,7 @@ const runtimeRules: readonly Rule<Runtime>[] = [
 ];
 const workflowRunRules: readonly Rule<WorkflowRun>[] = [workflowRunDurations];
 
-/** Kinds with rules of their own. */
+/** The kinds that have additional rules. */
 const rulesOf: Partial<Record<Kind, readonly Rule<never>[]>> = {
   Run: runRules,
   Runtime: runtimeRules,
@@ -83,8 +83,8 @@ export function validateCreate(kind: Kind, object: KubeObject): FieldError[] {
 }
 
 /**
- * Everything that a change makes wrong. What was wrong before is not held against it: an object from before a rule existed can still
- * lose its finalizer or be repaired step by step.
+ * Returns the errors that an update introduces. Existing errors are ignored, so that an object that predates a rule can still
+ * have its finalizer removed or be fixed step by step.
  */
 export function validateUpdate(kind: Kind, old: KubeObject, object: KubeObject): FieldError[] {
   if (!hasSpec(old) || !hasSpec(object) || jsonEqual(old.spec, object.spec)) return [];

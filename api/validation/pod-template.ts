@@ -1,4 +1,4 @@
-/** The parts of a Pod template that our rules read. The rest belongs to Kubernetes, which checks it when it makes Pods. */
+/** The parts of a Pod template that the rules read. Kubernetes validates the rest when it creates the Pods. */
 export interface TemplateContainer {
   readonly name: string;
   readonly image?: unknown;

@@ -1,6 +1,6 @@
 import type { FieldError } from "../field-error.ts";
 
-/** A rule looks at one object, already valid by its schema, and answers what is wrong with it. It needs no other object. */
+/** A rule takes one object that matches its schema, and returns the object's errors. It needs no other object. */
 export type Rule<T> = (object: T) => readonly FieldError[];
 
 /** A field whose value cannot be. */
@@ -27,7 +27,7 @@ export const required = (path: string, message: string, advice: string): FieldEr
   type: "FieldValueRequired",
 });
 
-/** A value that stands somewhere else already. */
+/** An error for a duplicate value. */
 export const duplicate = (path: string, message: string, advice: string): FieldError => ({
   path,
   message,

@@ -3,7 +3,7 @@ import type { LabelSelector, Run, RunAffinityTerm } from "../kinds/run.ts";
 import { labelForm, qualifiedName } from "../names.ts";
 import { invalid, type Rule, required } from "./rule.ts";
 
-/** A selector that says nothing would match every Run, one that labels cannot satisfy would match none. */
+/** An empty selector would match every Run, and a selector with invalid labels would match none. */
 export const runAffinity: Rule<Run> = ({ spec }) =>
   (["runAffinity", "runAntiAffinity"] as const).flatMap((side) => {
     const rules = spec.affinity?.[side];

@@ -2,7 +2,7 @@ import { isReservedVariable } from "../environment.ts";
 import type { Run } from "../kinds/run.ts";
 import { forbidden, type Rule } from "./rule.ts";
 
-/** Our own values win, so a user's value of the same name would silently be lost. */
+/** kruntimes would silently overwrite a user's value for a reserved variable. */
 export const runEnvironment: Rule<Run> = ({ spec }) =>
   (spec.env ?? []).flatMap(({ name }, index) =>
     isReservedVariable(name)

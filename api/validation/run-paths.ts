@@ -3,7 +3,7 @@ import type { Run } from "../kinds/run.ts";
 import { checkRelativePath, pathsOverlap, withoutDotPrefix } from "../paths.ts";
 import { duplicate, invalid, type Rule } from "./rule.ts";
 
-/** Paths stay below the working directory and out of ours; two artifacts never share a place. */
+/** Paths must stay inside the working directory and outside the reserved directory. Artifact paths must not overlap. */
 export const runPaths: Rule<Run> = ({ spec }) => {
   const inputs = spec.artifactInputs ?? [];
   return [

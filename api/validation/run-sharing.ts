@@ -1,7 +1,7 @@
 import type { Run } from "../kinds/run.ts";
 import { type Rule, required } from "./rule.ts";
 
-/** What Runs share lies beside their workspace. */
+/** The state that Runs share is stored next to their workspace. */
 export const runSharing: Rule<Run> = ({ spec }) =>
   spec.mode?.task?.shared === undefined || spec.workspace !== undefined
     ? []

@@ -11,7 +11,7 @@ const overSsh = /^ssh:\/\/|^[^/:]+@[^/:]+:/;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is excluded
 const ref = /^(?!-)(?!.*\.\.)[^\u0000-\u0020\u007f~^:?*[\\]+$/;
 
-/** A repository that can be fetched, named without secrets: everybody who may read Runs reads it. */
+/** The repository URL must be valid and must not contain credentials, because anyone who can read Runs can see it. */
 export const runSource: Rule<Run> = ({ spec }) => {
   const { repoURL, commitSHA, credentialsSecretName } = spec.source ?? {};
   return [

@@ -196,7 +196,7 @@ const cases: Record<string, { spec: Partial<RunSpec>; refused: string[] }> = {
   },
 };
 
-test("a spec that is nested beyond all reason is refused before anything walks through it", () => {
+test("a spec that is nested too deeply is rejected before any rule walks it", () => {
   let value: unknown = 1;
   for (let level = 0; level < 100_000; level++) value = level % 2 === 0 ? [value] : { a: value };
   const deep = { ...run({}), spec: { ...run({}).spec, affinity: value } } as Run;

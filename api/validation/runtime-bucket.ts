@@ -5,7 +5,7 @@ import { forbidden, invalid, type Rule } from "./rule.ts";
 
 const field = "spec.artifactStore.s3";
 
-/** A key has at most 1,024 bytes; below the prefix come up to 334 of ours. */
+/** An S3 key has at most 1,024 bytes, and kruntimes appends up to 334 bytes to the prefix. */
 const maxPrefixBytes = 690;
 
 /** A bucket can be reached as it is written, and its credentials stay with the agent. */

@@ -7,7 +7,7 @@ import { forbidden, invalid, type Rule, required } from "./rule.ts";
 
 const first = "spec.template.spec.containers[0]";
 
-/** The first container is the one that runs programs; its start, stop and user are ours. */
+/** The first container runs the programs. kruntimes controls how it starts and stops, and which user it runs as. */
 export const runtimeContainers: Rule<Runtime> = ({ spec }) => {
   const template: PodTemplate = spec.template;
   const [container] = template.spec.containers;
@@ -19,12 +19,12 @@ export const runtimeContainers: Rule<Runtime> = ({ spec }) => {
     ...(container.image === undefined
       ? [required(`${first}.image`, "the container has no image", "Specify an image that contains the interpreter.")]
       : []),
-    ...oursAlone(objectOf(container)),
+    ...checkManagedFields(objectOf(container)),
     ...containersOf(template).flatMap((at) => [...reservedName(at), ...reservedVariables(at), ...reservedPorts(at)]),
   ];
 };
 
-function oursAlone(container: Readonly<Record<string, unknown>>): FieldError[] {
+function checkManagedFields(container: Readonly<Record<string, unknown>>): FieldError[] {
   const errors: FieldError[] = [];
   for (const field of ["command", "args"]) {
     if (container[field] === undefined) continue;

@@ -3,7 +3,7 @@ import type { Runtime } from "../kinds/runtime.ts";
 import { listOf, objectOf } from "./pod-template.ts";
 import { forbidden, type Rule } from "./rule.ts";
 
-/** Sources of projected volumes that are an identity: that of the Pod, which is the agent's. */
+/** Projected volume sources that expose the Pod's identity, which belongs to the agent. */
 const identities = {
   serviceAccountToken: "this would expose the agent's token to programs",
   podCertificate: "this would give programs a certificate with the agent's identity",
@@ -11,10 +11,10 @@ const identities = {
 
 const ownCredentials = "Pass credentials to the runtime container in env or in a Secret volume instead.";
 
-/** Where a node keeps the tokens and Secrets of all its Pods: the kubelet's directory, and every process as a file. */
+/** The paths on a node that expose the tokens and Secrets of all its Pods. */
 const nodeIdentities = ["/var/lib/kubelet", "/proc"];
 
-/** What only the agent has stays with it: its identity, and the volume with everybody's artifacts. */
+/** Keeps the agent's identity and the artifact volume away from programs. */
 export const runtimeIdentity: Rule<Runtime> = ({ spec }) => {
   const claim = spec.artifactStore?.filesystem?.volumeClaimName;
   const volumes = listOf(objectOf(spec.template.spec).volumes).map((volume, index) => ({
@@ -48,7 +48,7 @@ function onNode(path: string, volume: Volume): FieldError[] {
     .filter((segment) => segment !== "" && segment !== ".")
     .join("/")}`;
   const within = (one: string, other: string) => `${one}/`.startsWith(other === "/" ? other : `${other}/`);
-  const held = nodeIdentities.find((place) => within(place, clean) || within(clean, place));
+  const held = nodeIdentities.find((sensitive) => within(sensitive, clean) || within(clean, sensitive));
   if (held === undefined) return [];
   const message = `this would expose ${held} on the node to programs, including the tokens of this Pod and other Pods`;
   return [

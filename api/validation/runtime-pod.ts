@@ -4,7 +4,7 @@ import { group } from "../labels.ts";
 import { listOf, objectOf } from "./pod-template.ts";
 import { forbidden, type Rule } from "./rule.ts";
 
-/** Fields of the Pod spec that may not have such a value: the value, why, and what to do. */
+/** Forbidden values in the Pod spec, each with an explanation and advice. */
 const refused: readonly {
   readonly field: string;
   readonly when: (value: unknown) => boolean;
@@ -55,7 +55,7 @@ const refused: readonly {
   },
 ];
 
-/** What would break the boundary between programs and the platform, or would be overwritten. */
+/** Rejects settings that would break the boundary between programs and the agent, or that would be overwritten. */
 export const runtimePod: Rule<Runtime> = ({ spec }) => [
   ...refused.flatMap(({ field, when, message, advice }) => {
     const value = objectOf(spec.template.spec)[field];

@@ -5,7 +5,7 @@ import { forbidden, type Rule } from "./rule.ts";
 
 const rename = "Give the volume another name.";
 
-/** Volumes and mounts of ours are not for templates: they hold the executor, its socket and other Runs' files. */
+/** Templates must not use the built-in volumes and mounts, which hold the executor, its socket and the files of other Runs. */
 export const runtimeVolumes: Rule<Runtime> = ({ spec }) => [
   ...listOf(objectOf(spec.template.spec).volumes).flatMap((volume, index) => {
     const { name } = objectOf(volume);
@@ -22,9 +22,9 @@ export const runtimeVolumes: Rule<Runtime> = ({ spec }) => [
         const advice = "Mount a volume that you define. The workspace is already mounted in the runtime container.";
         return [forbidden(`${at}.name`, `the volume name ${name} is reserved for kruntimes`, advice)];
       }
-      const ours = typeof mountPath === "string" ? reservedMount(mountPath) : undefined;
-      if (ours === undefined) return [];
-      const message = `${mountPath} overlaps with ${ours}, which kruntimes mounts`;
+      const reserved = typeof mountPath === "string" ? reservedMount(mountPath) : undefined;
+      if (reserved === undefined) return [];
+      const message = `${mountPath} overlaps with ${reserved}, which kruntimes mounts`;
       return [forbidden(`${at}.mountPath`, message, "Mount the volume somewhere else.")];
     }),
   ),

@@ -265,7 +265,7 @@ test.each(Object.entries(cases))("%s", (_, { object, refused }) => {
   }
 });
 
-test("a change is held to the rules, but not to faults that were there before", () => {
+test("an update is validated, but existing errors are ignored", () => {
   const old = runtime(pod({ hostPID: true }));
   const scaled = { ...old, spec: { ...old.spec, replicas: 3 } };
   expect(validateUpdate("Runtime", old, scaled)).toEqual([]);

@@ -6,12 +6,12 @@ import { tooLong } from "./rule.ts";
 export const maxSpecBytes = 512 * 1024;
 
 /**
- * Most lists and objects in each other in a spec. Nobody writes so many; an API server lets 10,000 through, which would end the stack
- * of whatever walks through them.
+ * The maximum nesting depth of a spec. No real spec needs more. The API server allows 10,000 levels, which would overflow the
+ * stack of any code that walks the spec.
  */
 export const maxSpecDepth = 100;
 
-/** Goes before all other rules, which walk through the spec. */
+/** Must run before the other rules, which walk the spec. */
 export const specDepth: Rule<{ spec: unknown }> = ({ spec }) => {
   if (!isDeeper(spec, maxSpecDepth)) return [];
   const message = `lists and objects are nested more than ${maxSpecDepth} levels deep`;

@@ -1,4 +1,4 @@
-/** What several policies are made of. */
+/** Shared building blocks for admission policies. */
 
 export interface Validation {
   readonly expression: string;
@@ -23,11 +23,11 @@ export interface AdmissionPolicy {
   readonly matchConditions: readonly { readonly name: string; readonly expression: string }[];
   readonly variables: readonly { readonly name: string; readonly expression: string }[];
   readonly validations: readonly Validation[];
-  /** What the API server's audit log says of a write, where the text is not empty. */
+  /** Annotations for the API server's audit log. Empty values are omitted. */
   readonly auditAnnotations: readonly { readonly key: string; readonly valueExpression: string }[];
 }
 
-/** A text in CEL. No text here has a quote or a backslash in it. */
+/** Quotes a string for CEL. The string must not contain quotes or backslashes. */
 export function quoted(text: string): string {
   if (/['\\]/.test(text)) throw new RangeError(`${text} would need escaping`);
   return `'${text}'`;

@@ -145,7 +145,7 @@ test.each(lifecycles)("nothing leaves a terminal state of $name", ({ machine }) 
   expect(leaving).toEqual([]);
 });
 
-test("branches of one event are told apart by their number", () => {
+test("branches of one event are distinguished by their number", () => {
   const { transitions } = describe(lifecycle("run").machine);
   const fail = transitions.filter(({ event, from }) => event === "FAIL" && from === "Running");
   expect(fail.map(({ id, guard, to }) => ({ id, guard, to }))).toEqual([
@@ -161,6 +161,6 @@ test("effects are found by the names of emitted actions", () => {
   expect(replace?.effects).toEqual(["deleteRun", "createRun"]);
 });
 
-test("a chart that is not listed is named with those that are", () => {
+test("the error for an unknown statechart lists the known statecharts", () => {
   expect(() => lifecycle("nonsense")).toThrow('unknown statechart "nonsense"; the statecharts are run, attempt');
 });

@@ -1,7 +1,7 @@
 import type { AnyStateMachine } from "xstate";
 import type { TransitionMeta, Writer } from "./meta.ts";
 
-/** A chart as plain JSON: what documents, rules and reviews are made from. */
+/** A statechart as plain JSON, from which documentation, rules and diffs are generated. */
 export interface ChartModel {
   readonly name: string;
   readonly description: string;
@@ -14,7 +14,7 @@ export interface ChartModel {
 
 export interface GuardModel {
   readonly name: string;
-  /** Its source text without line breaks: only good for telling whether it changed. What it calls is not in it. */
+  /** The guard's source text without line breaks, used only to detect changes. It excludes the functions that the guard calls. */
   readonly condition: string;
 }
 
@@ -25,7 +25,7 @@ export interface StateModel {
 }
 
 export interface TransitionModel {
-  /** Unique in its chart: `Running FAIL 2` is the second branch of FAIL in Running. */
+  /** Unique within the statechart. For example, `Running FAIL 2` is the second branch of FAIL in Running. */
   readonly id: string;
   readonly from: string;
   /** The state it was in, when the transition only writes something or has an effect. */
@@ -51,7 +51,7 @@ interface Definition {
 }
 
 /**
- * Something in a machine that our charts do not use, so that documents and rules would leave it out.
+ * A machine uses an XState feature that the generated documentation and rules would omit.
  *
  * What to do: write it as plain transitions between atomic states with named guards.
  */
@@ -102,10 +102,10 @@ function describeState(machine: AnyStateMachine, node: AnyStateMachine["states"]
 
 function describeTransition(
   machine: AnyStateMachine,
-  place: { id: string; from: string; event: string },
+  source: { id: string; from: string; event: string },
   branch: Definition,
 ): TransitionModel {
-  const { id, from } = place;
+  const { id, from } = source;
   if ((branch.target?.length ?? 0) > 1) refuse(machine, id, "has several targets");
   const meta = branch.meta ?? refuse(machine, id, "does not specify a writer");
   const guard = nameOf(branch.guard);
@@ -113,7 +113,7 @@ function describeTransition(
   const to = branch.target?.[0]?.key ?? from;
   const named = branch.actions.map(nameOf).filter((name) => name !== undefined);
   return {
-    ...place,
+    ...source,
     to,
     moves: to !== from,
     ...(guard !== undefined && { guard }),

@@ -2,7 +2,7 @@ import type { ChartModel, TransitionModel } from "./describe.ts";
 import { isTerminalState } from "./describe.ts";
 import { type Change, type ChartDiff, keyOf } from "./diff.ts";
 
-/** Colours that are told apart on light and on dark ground. */
+/** Colours that are distinguishable on both light and dark backgrounds. */
 const colours: Readonly<Record<Change | "same", string>> = {
   added: "#1a7f37",
   removed: "#cf222e",
@@ -20,9 +20,8 @@ interface Arrow {
 }
 
 /**
- * One Mermaid flowchart of all charts that differ: green is added, red is removed, yellow is altered, grey is as it was.
- * (State diagrams cannot colour their arrows.) Of the transitions that stay in their state only those that differ are
- * drawn.
+ * Draws all changed statecharts as one Mermaid flowchart, because state diagrams cannot colour their arrows. Green is added, red
+ * is removed, yellow is altered and grey is unchanged. Transitions that stay in their state are drawn only if they changed.
  */
 export function diffMermaid(diffs: readonly ChartDiff[]): string {
   const lines = ["flowchart LR"];

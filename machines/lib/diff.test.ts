@@ -73,7 +73,7 @@ test.each(Object.entries(cases))("%s", (_, { after, want }) => {
   expect(found.sort()).toEqual([...want].sort());
 });
 
-test("charts that come and go are whole differences", () => {
+test("an added or removed statechart is reported as a whole", () => {
   const step = describe(lifecycle("step").machine);
   const summary = diffCharts([run], [step]).map(({ chart, differences }) => [chart, differences[0]?.change]);
   expect(summary).toEqual([

@@ -2,17 +2,17 @@ import type { ChartModel, StateModel, TransitionModel } from "./describe.ts";
 
 export type Change = "added" | "removed" | "altered";
 
-/** One state or transition that is not what it was. */
+/** One changed state or transition. */
 export interface Difference {
   readonly chart: string;
   readonly change: Change;
   readonly kind: "chart" | "state" | "transition" | "guard";
   readonly name: string;
-  /** For altered ones: what changed, as `field: before -> after`. */
+  /** The changes to an altered item, as `field: before -> after`. */
   readonly details: readonly string[];
 }
 
-/** How one chart differs from what it was. */
+/** The changes to one statechart. */
 export interface ChartDiff {
   readonly chart: string;
   readonly before: ChartModel | undefined;
@@ -20,7 +20,7 @@ export interface ChartDiff {
   readonly differences: readonly Difference[];
 }
 
-/** Every chart that differs, in the order of the later ones; charts that are gone come last. */
+/** Returns every changed statechart, in the order of `after`. Removed statecharts come last. */
 export function diffCharts(before: readonly ChartModel[], after: readonly ChartModel[]): ChartDiff[] {
   const names = new Set([...after, ...before].map(({ name }) => name));
   return [...names]
@@ -52,7 +52,15 @@ function diffChart(before: ChartModel | undefined, after: ChartModel | undefined
     }
   };
   compare<StateModel>("state", statesOf, ["description", "tags"]);
-  compare<Placed>("transition", placedOf, ["to", "place", "writers", "reasons", "effects", "reopens", "description"]);
+  compare<OrderedTransition>("transition", transitionsOf, [
+    "to",
+    "triedAfter",
+    "writers",
+    "reasons",
+    "effects",
+    "reopens",
+    "description",
+  ]);
   compare<{ condition: string }>("guard", guardsOf, ["condition"]);
   return { chart, before, after, differences };
 }
@@ -62,23 +70,23 @@ export function keyOf({ from, event, guard }: TransitionModel): string {
   return `${from} ${event}${guard === undefined ? "" : ` [${guard}]`}`;
 }
 
-/** With its place among the branches that exist on both sides: the first whose guard holds is taken. */
-interface Placed extends TransitionModel {
-  readonly place: string;
+/** A transition with its position among the branches that exist in both versions. The first branch whose guard passes is taken. */
+interface OrderedTransition extends TransitionModel {
+  readonly triedAfter: string;
 }
 
 const statesOf = ({ states }: ChartModel) => new Map(states.map((state) => [state.name, state]));
 
-function placedOf({ transitions }: ChartModel): Map<string, Placed> {
-  const placed = new Map<string, Placed>();
+function transitionsOf({ transitions }: ChartModel): Map<string, OrderedTransition> {
+  const ordered = new Map<string, OrderedTransition>();
   for (const transition of transitions) {
     const { from, event } = transition;
     const before = transitions
       .slice(0, transitions.indexOf(transition))
       .filter((each) => each.from === from && each.event === event);
-    placed.set(keyOf(transition), { ...transition, place: before.map(({ guard }) => guard ?? "").join(", ") });
+    ordered.set(keyOf(transition), { ...transition, triedAfter: before.map(({ guard }) => guard ?? "").join(", ") });
   }
-  return placed;
+  return ordered;
 }
 
 const guardsOf = ({ guards }: ChartModel) => new Map(guards.map((guard) => [guard.name, guard]));
@@ -110,7 +118,7 @@ function changes<T>(before: T, after: T, fields: readonly (keyof T)[]): string[]
   });
 }
 
-const names: Readonly<Record<string, string>> = { place: "tried after" };
+const names: Readonly<Record<string, string>> = { triedAfter: "tried after" };
 
 function text(value: unknown): string {
   const shown = Array.isArray(value) ? value.join(", ") : String(value);

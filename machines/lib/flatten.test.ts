@@ -12,7 +12,7 @@ test("a state has the transitions of all its parents, and of no other", () => {
   });
 });
 
-test("an event of a state and of its parent is refused", () => {
+test("an event that both a state and its parent handle is rejected", () => {
   expect(() => flatten({ on: { GO: "A" }, states: { A: { on: { GO: "A" } } } })).toThrow(
     "A and its parent both handle GO",
   );

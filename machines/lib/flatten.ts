@@ -9,10 +9,9 @@ type Leaves<States> = {
 }[keyof States];
 
 /**
- * The states of a chart that is written with parent states: each atomic one, with the transitions of its parents. The value of a snapshot
- * is then a phase, as `status.phase`, the rules of the CRDs and the diagrams have it, and a target is the plain name of a state.
- *
- * @throws RangeError when a state and its parent take the same event: XState would try both, one after the other
+ * Flattens nested states into atomic states that inherit their parents' transitions. A snapshot's value is then a phase, as used
+ * by `status.phase`, the CRD rules and the diagrams, and a target is a plain state name.
+ * @throws RangeError if a state and its parent handle the same event, because XState would try both in turn
  */
 export function flatten<const Chart extends Node>(
   chart: Chart,

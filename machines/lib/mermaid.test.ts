@@ -10,7 +10,7 @@ test.each(lifecycles)("the drawing of $name is read by Mermaid", async ({ machin
   await expect(mermaidApi.parse(mermaid(describe(machine)))).resolves.toMatchObject({ diagramType: "stateDiagram" });
 });
 
-test("a text that is no diagram is not read", async () => {
+test("a string that is not a diagram cannot be parsed", async () => {
   await expect(mermaidApi.parse("stateDiagram-v2\n  A --> --> B")).rejects.toThrow();
 });
 

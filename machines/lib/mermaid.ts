@@ -2,8 +2,8 @@ import type { ChartModel, TransitionModel } from "./describe.ts";
 import { isTerminalState } from "./describe.ts";
 
 /**
- * The chart as a Mermaid `stateDiagram-v2`. Transitions that stay in their state only write or do something; they
- * stand in the table, so that the drawing shows how the phase moves.
+ * Draws a statechart as a Mermaid `stateDiagram-v2`. Transitions that stay in their state appear only in the table, so that the
+ * diagram shows how the phase changes.
  */
 export function mermaid(model: ChartModel): string {
   const lines = ["stateDiagram-v2", "  direction LR", `  [*] --> ${model.initial}`];

@@ -1,14 +1,14 @@
 import type { Reason } from "#api/reasons.ts";
 
-/** The identities that may move a lifecycle. A move that nobody is named for does not exist. */
+/** The identities that can make transitions. Every transition must name at least one. */
 export const writers = ["scheduler", "agent", "controller", "user"] as const;
 export type Writer = (typeof writers)[number];
 
-/** What stands on every transition beside its description. */
+/** The metadata that every transition has in addition to its description. */
 export interface TransitionMeta {
-  /** Who may fire it. */
+  /** The identities that may make the transition. */
   readonly writer: Writer | readonly Writer[];
-  /** Reasons that it may record, where it says why. */
+  /** The reasons that the transition can record, if any. */
   readonly reason?: Reason | readonly Reason[];
   /** Leaves a terminal state and raises `attempt`. */
   readonly reopens?: true;

@@ -20,7 +20,7 @@ const machine = setup({ types: { events: {} as { type: "GO" } | { type: "END" } 
   },
 });
 
-test("a table has the identities that have edges, each with what it reaches by its own", () => {
+test("a table lists each writer with the phases that its transitions reach", () => {
   expect(writerTables(describe(machine))).toEqual({
     agent: { moves: { Here: ["Here", "There", "Over"], There: ["There", "Over"], Over: ["Over"] }, reopens: {} },
     controller: { moves: { Here: ["Here"], There: ["There", "Over"], Over: ["Over"] }, reopens: { Over: ["Here"] } },
@@ -28,13 +28,13 @@ test("a table has the identities that have edges, each with what it reaches by i
   });
 });
 
-test("reopening is an edge of its own, and raises the attempt", () => {
+test("reopening is a separate transition, and increments the attempt", () => {
   const { variables, expression } = moveCheck(writerTables(describe(machine)));
   expect(variables.find(({ name }) => name === "reopens")?.expression).toBe("{'controller': {'Over': ['Here']}}");
   expect(expression).toContain("object.status.attempt == oldObject.status.attempt + 1");
 });
 
-test("a name that is no word is refused before it becomes CEL", () => {
+test("an invalid name is rejected before it becomes CEL", () => {
   const moves = { "It's": [] };
   expect(() => moveCheck({ agent: { moves, reopens: {} } })).toThrow("is not a valid state or writer name");
 });

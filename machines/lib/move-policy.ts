@@ -10,10 +10,10 @@ export interface WriterTable {
   readonly reopens: Readonly<Record<string, readonly string[]>>;
 }
 
-/** The identities that have moves in a chart; the others may not write such a status at all. */
+/** The identities that have transitions in a statechart. Other identities must not write that status at all. */
 export type WriterTables = Readonly<Partial<Record<Writer, WriterTable>>>;
 
-/** The tables of a chart. */
+/** Returns the writer tables of a statechart. */
 export function writerTables(model: ChartModel): WriterTables {
   const moves = movesByWriter(model);
   const tables: Partial<Record<Writer, WriterTable>> = {};
@@ -42,8 +42,8 @@ export interface MoveCheck {
 }
 
 /**
- * Whether the identity that `variables.writer` names may make this move; false, and no error, for phases that the chart does
- * not have. Phases always have a value: the schema has a default and requires them.
+ * Builds a check of whether the identity in `variables.writer` may make a transition. For unknown phases, the check is false
+ * rather than an error. A phase is always present, because the schema requires it and has a default.
  */
 export function moveCheck(tables: WriterTables): MoveCheck {
   const entries = Object.entries(tables);

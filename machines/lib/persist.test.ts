@@ -39,20 +39,20 @@ const refused: Record<string, { status: unknown; error: string; want: string }> 
 // A status as JSON: what the type promises is exactly what is not certain.
 const restoreAny: (status: unknown) => unknown = (status) => restoreRun(status as Parameters<typeof restoreRun>[0]);
 
-test.each(Object.entries(refused))("%s is refused", (_, { status, error, want }) => {
+test.each(Object.entries(refused))("%s is rejected", (_, { status, error, want }) => {
   expect(() => restoreAny(status)).toThrow(
     expect.objectContaining({ name: error, message: expect.stringContaining(want) }),
   );
 });
 
-test("a step without a name is refused", () => {
+test("a step without a name is rejected", () => {
   const nameless: unknown = { phase: "Waiting" };
   expect(() => restoreStep(nameless as Parameters<typeof restoreStep>[0])).toThrow(
     "status.name of the step statechart must be a string, found undefined",
   );
 });
 
-test("a long message keeps its beginning and says that it was cut", () => {
+test("a long message keeps its beginning and is marked as truncated", () => {
   expect(clip("short")).toBe("short");
   const clipped = clip("x".repeat(5000));
   expect(clipped).toHaveLength(4096);

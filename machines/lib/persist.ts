@@ -2,8 +2,8 @@ import type { AnyStateMachine, SnapshotFrom } from "xstate";
 import type { Static, TSchema } from "#api/schema.ts";
 
 /**
- * A status names a phase that the chart does not have: a newer version wrote it, or the phase belongs to a mode that
- * is not built.
+ * A status has a phase that the statechart does not know. Either a newer version wrote it, or it belongs to a mode that is not
+ * implemented.
  *
  * What to do: leave the object alone and upgrade this component.
  */
@@ -22,8 +22,7 @@ export class UnknownPhaseError extends Error {
 }
 
 /**
- * A status has a field of the wrong type. The API server's schema refuses such a status, so it came from somewhere
- * else.
+ * A status has a field of the wrong type. The API server would reject such a status, so it came from another source.
  *
  * What to do: correct the field that `path` names.
  */
@@ -39,7 +38,7 @@ export class MalformedStatusError extends Error {
   }
 }
 
-/** A foreign value for people: short, and without failing on what JSON cannot say. */
+/** Formats an arbitrary value briefly for an error message, even if it cannot be serialized as JSON. */
 function show(value: unknown): string {
   try {
     return (JSON.stringify(value) ?? String(value)).slice(0, 200);
@@ -48,7 +47,7 @@ function show(value: unknown): string {
   }
 }
 
-/** How the state of a chart stands in the status of an object: the phase is the state, the other fields are its context. */
+/** Maps a statechart's state to an object's status. The phase is the state, and the other fields are the context. */
 export interface Stored<Status, Snapshot> {
   /**
    * The snapshot of a status that was stored.
@@ -60,10 +59,9 @@ export interface Stored<Status, Snapshot> {
 }
 
 /**
- * Stores a chart in a status.
- *
- * @param schema of that status: each field that is there must have the form that it describes
- * @param initial stands for a status that is not there yet; without it there always is one
+ * Creates the mapping between a statechart and a status.
+ * @param schema the schema of the status, which every field that is present must match
+ * @param initial the status to use if there is none yet. Omit it if a status always exists.
  */
 export function stored<Machine extends AnyStateMachine, Schema extends TSchema>(
   machine: Machine,
@@ -107,7 +105,7 @@ const forms = {
   },
 } as const satisfies Readonly<Record<string, Form>>;
 
-/** What the fields of a status must be, by name. */
+/** Returns the expected type of each status field, by name. */
 function formsOf({ properties, required = [] }: TSchema): [field: string, form: Form][] {
   return Object.entries<TSchema>(properties).flatMap(([field, schema]) => {
     const form = field === "phase" ? undefined : formOf(schema);
@@ -130,7 +128,7 @@ function formOf(schema: TSchema): Form | undefined {
   }
 }
 
-/** The status, once it is sure that it can be restored into the chart. */
+/** Returns the status after checking that it can be restored into the statechart. */
 function checkStatus(
   chart: string,
   status: unknown,

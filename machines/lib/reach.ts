@@ -18,7 +18,7 @@ export function reachable(model: ChartModel, from: string, may: (transition: Tra
   return found;
 }
 
-/** The states of `set` in the order of the chart. */
+/** Returns the states in `set`, in the order of the statechart. */
 export function inOrder(model: ChartModel, set: ReadonlySet<string>): string[] {
   return model.states.map((state) => state.name).filter((name) => set.has(name));
 }
@@ -38,10 +38,10 @@ export function passedStates(model: ChartModel, state: string, reason?: string):
     return last.some(({ from }) => from !== left && reached.has(from));
   };
   if (state === model.initial || !arrives(undefined)) return [];
-  // What every way leads through is reached in the order in which it is passed.
+  // States that every path passes through are listed in the order in which they are passed.
   return [...waysWithout(undefined)].filter((name) => name === model.initial || !arrives(name));
 }
 
-/** What can happen next: transitions that leave the state, in the order of the chart. */
+/** Returns the transitions that leave a state, in the order of the statechart. */
 export const nextMoves = (model: ChartModel, state: string): readonly TransitionModel[] =>
   model.transitions.filter(({ from, moves }) => moves && from === state);

@@ -6,8 +6,9 @@ const scopes = new WeakMap<AnyStateMachine, Scope>();
 const nothing = () => {};
 
 /**
- * The actor, never started, in whose name a machine makes its transitions. XState's `transition()` creates one for each event, which takes
- * longer than the transition itself. Charts have no actors and no timers (`describe.ts` refuses them), so they leave nothing in it.
+ * Returns a reusable actor scope for a machine's transitions. The actor is never started. XState's `transition()` creates an
+ * actor for each event, which takes longer than the transition itself. Reuse is safe because statecharts have no actors or timers
+ * (`describe.ts` rejects them).
  */
 export function scopeOf(machine: AnyStateMachine): Scope {
   let scope = scopes.get(machine);

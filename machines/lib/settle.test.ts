@@ -32,7 +32,7 @@ const add = { type: "ADD", by: 1 } as const;
 const ask = { type: "ASK" } as const;
 const start = counter.resolveState({ value: "Open", context: { count: 0 } });
 
-test("it goes on until the observer has no event, and gathers the effects in order", () => {
+test("settle continues until the observer has no event, and collects the effects in order", () => {
   const settled = settle({
     machine: counter,
     snapshot: start,
@@ -49,7 +49,7 @@ test("an observer that is content changes nothing", () => {
   expect(settled.snapshot).toBe(start);
 });
 
-test("an event that a guard refuses ends the pass with the same reference", () => {
+test("an event that a guard rejects ends the pass with the same reference", () => {
   const settled = settle({ machine: counter, snapshot: start, observe: () => ({ ...add, by: 101 }) });
   expect(settled.snapshot).toBe(start);
   expect(settled.changed).toBe(false);
@@ -70,7 +70,7 @@ test("an observer that never ends is reported with its events", () => {
   expect(run).toThrow(/the counter statechart does not settle: (ADD, ){8}ADD;/);
 });
 
-test("as many events as are allowed are no error", () => {
+test("the maximum number of events does not cause an error", () => {
   const settled = settle({
     machine: counter,
     snapshot: start,

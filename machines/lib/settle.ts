@@ -2,18 +2,18 @@ import type { AnyStateMachine, EmittedFrom, EventFromLogic, SnapshotFrom } from 
 import { finish, type Work } from "#api/work.ts";
 import { scopeOf } from "./scope.ts";
 
-/** A machine after one or more events, and what is to be done once its status is stored. */
+/** A machine after one or more events, with the effects to execute once its status is stored. */
 export interface Settled<M extends AnyStateMachine> {
   readonly snapshot: SnapshotFrom<M>;
   /** To be run in order after the status was written. They are idempotent and can be derived again. */
   readonly effects: readonly EmittedFrom<M>[];
-  /** Whether the status differs from the one restored; `false` means no write. */
+  /** Whether the status differs from the restored status. If `false`, no write is needed. */
   readonly changed: boolean;
 }
 
 /**
- * The observer of one machine instance kept giving events that change it. That is a bug in the observer: it does not
- * look at what is, or two of its rules undo each other.
+ * An observer kept returning events that change the machine. This is a bug in the observer: it ignores the current state, or two
+ * of its rules undo each other.
  */
 export class UnsettledError extends Error {
   override readonly name = "UnsettledError";
@@ -32,7 +32,7 @@ export class UnsettledError extends Error {
 /** A pass of one instance takes at most this many events; the longest honest one (a retry) needs three. */
 export const maxSteps = 8;
 
-/** One event. An event without a transition, or one whose guards all refuse, gives the same snapshot reference. */
+/** Applies one event. Returns the same snapshot reference if the event has no transition or no guard passes. */
 export function step<M extends AnyStateMachine>(
   machine: M,
   snapshot: SnapshotFrom<M>,
@@ -49,9 +49,9 @@ export function step<M extends AnyStateMachine>(
 }
 
 /**
- * Runs `observe -> transition` until the observer has no event or the event changes nothing. Effects of an event that
- * changes nothing are kept: that is how a precondition (a finalizer, a snapshot object) is asked for before a write.
- * @param observe pure and level-based: what is, to the next event.
+ * Runs `observe -> transition` until the observer has no event or the event changes nothing. The effects of an event that changes
+ * nothing are kept, so that a precondition, such as a finalizer or a snapshot object, can be requested before a write.
+ * @param observe a pure, level-based function from the current state to the next event.
  * @throws UnsettledError after {@link maxSteps} events that each changed the snapshot.
  */
 export function settle<M extends AnyStateMachine>(options: {
@@ -71,7 +71,7 @@ export function settle<M extends AnyStateMachine>(options: {
   );
 }
 
-/** {@link settle} with an observer that takes long, and says where it may be interrupted. */
+/** Like {@link settle}, for a slow observer that yields wherever it can be interrupted. */
 export function* settling<M extends AnyStateMachine>(options: {
   readonly machine: M;
   readonly snapshot: SnapshotFrom<M>;

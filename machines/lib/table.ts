@@ -7,7 +7,7 @@ export function markdownTable(head: readonly string[], rows: readonly (readonly 
   return `${[line(head), line(head.map(() => "---")), ...rows.map(line)].join("\n")}\n`;
 }
 
-/** States and what they mean. */
+/** Renders a table of the states and their descriptions. */
 export function stateTable(model: ChartModel): string {
   return markdownTable(
     ["State", "Meaning", ""],
@@ -19,7 +19,7 @@ export function stateTable(model: ChartModel): string {
   );
 }
 
-/** Every transition: event and guard, where to, who fires it, which reasons and effects it has. */
+/** Renders a table of the transitions, with their events, guards, targets, writers, reasons and effects. */
 export function transitionTable(model: ChartModel): string {
   return markdownTable(
     ["From", "Event", "Guard", "To", "Writer", "What happens", "Reasons", "Effects"],
@@ -36,7 +36,7 @@ export function transitionTable(model: ChartModel): string {
   );
 }
 
-/** Who may move the phase from where to where, by one status write. */
+/** Renders a table of the phase changes that each writer can make in one status write. */
 export function writerTable(model: ChartModel): string {
   const rows = Object.entries(movesByWriter(model)).flatMap(([writer, moves]) =>
     Object.entries(moves)

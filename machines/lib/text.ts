@@ -1,12 +1,15 @@
 export { clip } from "#api/text.ts";
 
-/** The first line, with a mark when more follows: for texts that quote another one. */
+/** Returns the first line, with an ellipsis if more follows, for quoting one message in another. */
 export function firstLine(text: string): string {
   const [first = "", ...rest] = text.trimStart().split("\n");
   return rest.some((line) => line.trim() !== "") ? `${first.trimEnd()} …` : first.trimEnd();
 }
 
-/** The message of what has failed because a part of it has, which it quotes. @param part e.g. `job build` */
+/**
+ * Builds the message for a parent that failed because of one of its parts, quoting that part's message.
+ * @param part for example, `job build`
+ */
 export function notSucceeded(part: string, why: { reason?: string | undefined; message?: string | undefined }): string {
   const cause = [why.reason, why.message && firstLine(why.message)].filter(Boolean).join(": ");
   return `${part} did not succeed${cause === "" ? "" : ` (${cause})`}`;

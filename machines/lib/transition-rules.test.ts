@@ -66,7 +66,7 @@ test("a writer moves along its own edges only", () => {
   });
 });
 
-test("a state whose name is no word cannot get into a rule", () => {
+test("a state with an invalid name cannot appear in a rule", () => {
   const states = [{ name: "It's", description: "", tags: [] }];
   expect(() => transitionRule({ ...reopening, states })).toThrow(`"It's" is not a valid state name`);
 });
@@ -84,7 +84,7 @@ function closure(model: ChartModel): Set<string> {
   return pairs;
 }
 
-test.each(lifecycles)("for every pair of phases of $name, chart and table agree", ({ machine }) => {
+test.each(lifecycles)("for every pair of phases of $name, statechart and table agree", ({ machine }) => {
   const model = describe(machine);
   const reached = closure(model);
   const { moves } = transitionTable(model);

@@ -6,7 +6,7 @@ import { uniteTables } from "./union.ts";
 
 export type { TransitionTable };
 
-/** The table of a chart. */
+/** Returns the transition table of a statechart. */
 export function transitionTable(model: ChartModel): TransitionTable {
   const names = model.states.map((state) => state.name);
   const reopened = (from: string) =>
@@ -30,10 +30,10 @@ export function transitionTable(model: ChartModel): TransitionTable {
 }
 
 /**
- * The rule for the `status` of a kind whose schema has `default: {phase: ...}` and `required: [phase]`. Without the
- * default, the required phase and `optionalOldSelf`, a first write, a dropped phase or `status: null` would bypass it.
- * A phase that the schema knows and the chart does not is admitted neither as the old nor as the new one.
- * @param before what the last release admitted, which stays admitted.
+ * Builds the rule for the `status` of a kind whose schema has `default: {phase: ...}` and `required: [phase]`. Without the
+ * default, the required phase and `optionalOldSelf`, a first write, a dropped phase or `status: null` would bypass the rule. A
+ * phase that is in the schema but not in the statechart is rejected as both the old and the new phase.
+ * @param before the transitions that the last release allowed, which remain allowed.
  */
 export function transitionRule(model: ChartModel, before?: TransitionTable): CelRule {
   const { initial, moves, reopens } = uniteTables(transitionTable(model), before);

@@ -14,13 +14,13 @@ const before: TransitionTable = {
   reopens: { Done: ["Pending"] },
 };
 
-test("without a release before, the chart is all there is", () => {
+test("without a previous release, only the current statechart applies", () => {
   expect(uniteTables(now, undefined)).toBe(now);
   const writers: WriterTables = { agent: { moves: now.moves, reopens: {} } };
   expect(uniteWriters(writers, undefined)).toEqual(writers);
 });
 
-test("what either release does is admitted, phases that are gone included", () => {
+test("the transitions of both releases are allowed, including removed phases", () => {
   expect(uniteTables(now, before)).toEqual({
     initial: "Pending",
     moves: {
@@ -33,11 +33,11 @@ test("what either release does is admitted, phases that are gone included", () =
   });
 });
 
-test("the same chart again changes nothing, the order included", () => {
+test("an unchanged statechart gives the same table, in the same order", () => {
   expect(JSON.stringify(uniteTables(now, now))).toBe(JSON.stringify(now));
 });
 
-test("a writer keeps the moves that it had, also when it has none of its own any more", () => {
+test("a writer keeps its previous transitions, even if it has none in the current release", () => {
   const of = (table: TransitionTable) => ({ moves: table.moves, reopens: table.reopens });
   const united = uniteWriters({ controller: of(now) }, { controller: of(before), agent: of(before) });
   const { moves, reopens } = uniteTables(now, before);

@@ -1,7 +1,7 @@
 import type { WriterTable, WriterTables } from "./move-policy.ts";
 import type { TransitionTable } from "./transition-table.ts";
 
-/** What a release admitted of one chart. */
+/** The transitions that a release allowed in one statechart. */
 export interface ReleasedChart {
   readonly table: TransitionTable;
   readonly writers: WriterTables;
@@ -10,9 +10,9 @@ export interface ReleasedChart {
 type Moves = Readonly<Record<string, readonly string[]>>;
 
 /**
- * What is admitted while components of two releases are at work: what either chart does. Old agents live for hours after
- * an upgrade, and must be able to bring to an end what they began.
- * @param before of the last release; undefined when there is none, or it did not have the chart.
+ * Returns the transitions that either of two releases allows. Old agents keep running for hours after an upgrade, and must be
+ * able to finish their work.
+ * @param before the table of the last release. Undefined if there is no release, or if it did not have this statechart.
  */
 export function uniteTables(now: TransitionTable, before: TransitionTable | undefined): TransitionTable {
   if (before === undefined) return now;

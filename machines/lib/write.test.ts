@@ -25,7 +25,7 @@ const machine = charts.createMachine({
   },
 });
 
-test("a move gets the status and the event, and what the chart adds to it", () => {
+test("a move receives the status, the event and the fields that the statechart adds", () => {
   const start = machine.resolveState({ value: "Open", context: { status: { count: 1 } } });
   const added = step(machine, start, { type: "ADD", by: 2 }).snapshot;
   expect(added.context.status).toEqual({ count: 3 });

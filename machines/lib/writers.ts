@@ -2,12 +2,12 @@ import type { ChartModel } from "./describe.ts";
 import { type Writer, writers } from "./meta.ts";
 import { inOrder, reachable } from "./reach.ts";
 
-/** For one writer: from each phase, the phases that it may write, in chart order; from = to is always among them. */
+/** The phases that one writer may write from each phase, in statechart order. The unchanged phase is always included. */
 export type WriterMoves = Readonly<Record<string, readonly string[]>>;
 
 /**
- * Which identity may make which move: what it can reach along its own edges alone. Writers without an edge in the
- * chart are left out. Reopening edges are not in it: they are judged by the exact edge and the raised attempt.
+ * Returns the phases that each identity can reach using only its own transitions. Writers without transitions are omitted.
+ * Reopening transitions are excluded, because they are checked by the exact transition and the incremented attempt.
  */
 export function movesByWriter(model: ChartModel): Readonly<Partial<Record<Writer, WriterMoves>>> {
   const found: Partial<Record<Writer, WriterMoves>> = {};

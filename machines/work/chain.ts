@@ -10,15 +10,15 @@ import type { Move, Why } from "./turn.ts";
 type End = { outputs?: Record<string, string>; continued?: boolean; now: number };
 
 export type ChainEvent =
-  /** Derived: every step ended well (see derive.ts). */
+  /** Derived: every step succeeded (see derive.ts). */
   | ({ type: "STEPS_SUCCEEDED" } & End)
-  /** Derived: every step ended, not all of them well. */
+  /** Derived: every step finished, and at least one did not succeed. */
   | ({ type: "STEP_FAILED" } & End)
-  /** Every step ended well, but an output has no value or does not fit. */
+  /** Every step succeeded, but an output has no value or is too large. */
   | ({ type: "OUTPUTS_FAILED"; reason: OutputsFailedReason; message: string } & End)
-  /** The files of the job are gone although a step has used them. */
+  /** The job's files were lost after a step had used them. */
   | ({ type: "WORKSPACE_LOST"; message: string } & End)
-  /** It is stopping, and no step is at work or is to clean up any more. */
+  /** The sequence is stopping, and no active or cleanup steps remain. */
   | ({ type: "STEPS_ENDED" } & End);
 
 type WithSteps = { readonly steps?: StepStatus[] };
@@ -29,7 +29,7 @@ export const chainGuards = {
   aStepFailed: ({ context }: Of) => sumOfSteps(context.status.steps ?? []) === "Failed",
   aStepIsActive: ({ context }: Of) => (context.status.steps ?? []).some(isActive),
   noStepIsActive: ({ context }: Of) => !(context.status.steps ?? []).some(isActive),
-  /** Another step must still start, and none is at work that could be the last to need the files. */
+  /** No step is active, and another step that needs the files has yet to start. */
   mustStartAnother: ({ context }: Of) => mustStartAnother(context.status.steps ?? []),
 };
 

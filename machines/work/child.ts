@@ -4,9 +4,9 @@ import { write } from "../lib/write.ts";
 import { hasNamesLeft } from "../step-status.ts";
 import type { Move, Why } from "./turn.ts";
 
-/** Why the child is not there. `Name` has the next one to try. */
+/** Events that explain why the child does not exist. `Name` holds the next name to try. */
 export type AbsenceEvent<Name> =
-  /** There is no such object: a live read has confirmed it. */
+  /** A live read has confirmed that the object does not exist. */
   | { type: "CHILD_MISSING"; now: number }
   /** An object of another owner has that name. */
   | ({ type: "NAME_TAKEN"; message: string; now: number } & Name)
@@ -16,14 +16,14 @@ export type AbsenceEvent<Name> =
 type Of = { readonly context: { readonly status: { readonly startTime?: string; readonly collision?: number } } };
 
 export const childGuards = {
-  /** The child was recorded as existing, so its absence means that somebody deleted it. */
+  /** The child was recorded as existing, so it must have been deleted. */
   wasSeen: ({ context }: Of) => context.status.startTime !== undefined,
   /** Not every name has been tried. */
   hasNamesLeft: ({ context }: Of) => hasNamesLeft(context.status),
 };
 
 interface Child<Fields, Name, Create> {
-  /** Kind and name of the child, for people. */
+  /** Returns the kind and name of the child, for messages. */
   readonly nameOf: (fields: Fields) => string;
   /** The effect that creates the child which the status names. */
   readonly create: Create;

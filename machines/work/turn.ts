@@ -1,9 +1,9 @@
-/** What all work has in common, be it a job or a step: it waits for its turn, and may never begin. */
+/** The transitions that jobs and steps share: both wait for their turn, and may never start. */
 import type { Reason } from "#api/reasons.ts";
 import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step-status.ts";
 
-/** What a transition writes: the fields after an event. */
+/** The status update of a transition: the fields after an event. */
 export type Move<Fields, Event> = (fields: Fields, event: Event) => Fields;
 
 /** An end without success. */

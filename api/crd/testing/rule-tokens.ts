@@ -1,6 +1,6 @@
 /**
- * What a CEL rule of ours is made of. Rules keep to a few operations that cost little and that the embedded API server has too;
- * everything else is refused here, when the rules are tested, and not by a cluster.
+ * Tokenizes the CEL rules of the CRDs. Rules are limited to a few cheap operations that the embedded API server also supports.
+ * Tests use this module to reject anything else before it reaches a cluster.
  */
 
 /** A chain of members that a rule reads, e.g. `self.mode.task` as `["self", "mode", "task"]`. */
@@ -8,7 +8,7 @@ export type MemberChain = readonly string[];
 
 export interface ParsedRule {
   readonly chains: readonly MemberChain[];
-  /** Why the rule is refused; empty when it keeps to the allowed operations. */
+  /** The reasons why the rule is rejected. Empty if it only uses allowed operations. */
   readonly faults: readonly string[];
 }
 

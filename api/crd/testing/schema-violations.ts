@@ -1,9 +1,9 @@
 import type { Structural } from "../structural.ts";
 
-/** A node of a schema with its path, and what is wrong with it by the rules for structural schemas. */
-export interface SchemaFault {
+/** A violation of the rules for structural schemas, with the path of the node. */
+export interface SchemaViolation {
   readonly path: string;
-  readonly fault: string;
+  readonly violation: string;
 }
 
 /** All nodes of a schema with their paths, the root first. */
@@ -17,74 +17,74 @@ export function walk(node: Structural, path = "$"): { node: Structural; path: st
 }
 
 /**
- * What the API server would refuse in a schema (apiextensions.k8s.io/v1, "structural schema"), and what we ask for beyond it: a bound on
- * everything that can grow, so that no object outgrows the store.
+ * Finds everything that the API server would reject in a structural schema (apiextensions.k8s.io/v1). Also requires a bound on
+ * every field that can grow, so that no object becomes too large to store.
  */
-export function schemaFaults(root: Structural): SchemaFault[] {
-  return walk(root).flatMap(({ node, path }) => nodeFaults(node).map((fault) => ({ path, fault })));
+export function schemaViolations(root: Structural): SchemaViolation[] {
+  return walk(root).flatMap(({ node, path }) => nodeViolations(node).map((violation) => ({ path, violation })));
 }
 
-function nodeFaults(node: Structural): string[] {
+function nodeViolations(node: Structural): string[] {
   return [
-    ...typeFaults(node),
-    ...memberFaults(node),
-    ...listFaults(node),
-    ...boundFaults(node),
-    ...defaultFaults(node),
+    ...typeViolations(node),
+    ...memberViolations(node),
+    ...listViolations(node),
+    ...boundViolations(node),
+    ...defaultViolations(node),
   ];
 }
 
-function typeFaults(node: Structural): string[] {
+function typeViolations(node: Structural): string[] {
   const intOrString = node["x-kubernetes-int-or-string"] === true;
   const open = node["x-kubernetes-preserve-unknown-fields"] === true;
-  const faults: string[] = [];
-  if (node.type === undefined && !intOrString && !open) faults.push("no type");
-  if (intOrString && node.type !== undefined) faults.push("a type beside int-or-string");
-  if (node.anyOf !== undefined && !intOrString) faults.push("anyOf without int-or-string");
+  const violations: string[] = [];
+  if (node.type === undefined && !intOrString && !open) violations.push("no type");
+  if (intOrString && node.type !== undefined) violations.push("a type beside int-or-string");
+  if (node.anyOf !== undefined && !intOrString) violations.push("anyOf without int-or-string");
   if (node.anyOf !== undefined && JSON.stringify(node.anyOf) !== '[{"type":"integer"},{"type":"string"}]') {
-    faults.push("anyOf says more than integer or string");
+    violations.push("anyOf says more than integer or string");
   }
-  return faults;
+  return violations;
 }
 
-function memberFaults(node: Structural): string[] {
-  const faults: string[] = [];
+function memberViolations(node: Structural): string[] {
+  const violations: string[] = [];
   const members = Object.keys(node.properties ?? {});
   if (node.properties !== undefined && node.additionalProperties !== undefined)
-    faults.push("both named and free members");
+    violations.push("both named and free members");
   if ((node.properties ?? node.additionalProperties) !== undefined && node.type !== "object")
-    faults.push("members without object");
-  if (node.items !== undefined && node.type !== "array") faults.push("items without array");
+    violations.push("members without object");
+  if (node.items !== undefined && node.type !== "array") violations.push("items without array");
   for (const name of node.required ?? []) {
-    if (!members.includes(name)) faults.push(`required ${name} is not described`);
+    if (!members.includes(name)) violations.push(`required ${name} is not described`);
   }
   for (const [name, member] of Object.entries(node.properties ?? {})) {
-    if (!member.description) faults.push(`${name} has no description`);
+    if (!member.description) violations.push(`${name} has no description`);
   }
-  return faults;
+  return violations;
 }
 
-function listFaults(node: Structural): string[] {
+function listViolations(node: Structural): string[] {
   if (node.type !== "array") return [];
   const { items } = node;
   if (items === undefined) return ["a list without items"];
-  const faults: string[] = [];
+  const violations: string[] = [];
   const keys = node["x-kubernetes-list-map-keys"];
   const isMap = node["x-kubernetes-list-type"] === "map";
-  if (isMap !== (keys !== undefined)) faults.push("keys and list type map go together");
+  if (isMap !== (keys !== undefined)) violations.push("keys and list type map go together");
   for (const key of keys ?? []) {
     const member = items.properties?.[key];
     if (member?.type === undefined || member.type === "object" || member.type === "array")
-      faults.push(`key ${key} is no scalar`);
-    if (!items.required?.includes(key) && member?.default === undefined) faults.push(`key ${key} is not required`);
+      violations.push(`key ${key} is no scalar`);
+    if (!items.required?.includes(key) && member?.default === undefined) violations.push(`key ${key} is not required`);
   }
   if (node["x-kubernetes-list-type"] === "set" && (items.type === "object" || items.type === "array")) {
-    faults.push("a set of objects");
+    violations.push("a set of objects");
   }
-  return faults;
+  return violations;
 }
 
-function boundFaults(node: Structural): string[] {
+function boundViolations(node: Structural): string[] {
   if (node["x-kubernetes-preserve-unknown-fields"] === true) return [];
   if (node.type === "string" && (node.maxLength ?? node.enum ?? node.format) === undefined)
     return ["text without bound"];
@@ -94,11 +94,11 @@ function boundFaults(node: Structural): string[] {
 }
 
 /** A default must be a valid value that pruning leaves alone. */
-function defaultFaults(node: Structural): string[] {
-  return node.default === undefined ? [] : valueFaults(node.default, node);
+function defaultViolations(node: Structural): string[] {
+  return node.default === undefined ? [] : valueViolations(node.default, node);
 }
 
-function valueFaults(value: unknown, node: Structural): string[] {
+function valueViolations(value: unknown, node: Structural): string[] {
   if (node.enum !== undefined && !node.enum.includes(String(value))) return [`default ${String(value)} is not in enum`];
   if (node.type === "integer") return Number.isInteger(value) ? [] : ["default is no integer"];
   if (node.type === "string" || node.type === "boolean")
@@ -108,7 +108,9 @@ function valueFaults(value: unknown, node: Structural): string[] {
     ...(node.required ?? []).filter((name) => !Object.hasOwn(value, name)).map((name) => `default lacks ${name}`),
     ...Object.entries(value).flatMap(([name, member]) => {
       const described = node.properties?.[name];
-      return described === undefined ? [`default has ${name}, which would be pruned`] : valueFaults(member, described);
+      return described === undefined
+        ? [`default has ${name}, which would be pruned`]
+        : valueViolations(member, described);
     }),
   ];
 }
