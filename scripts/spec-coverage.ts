@@ -1,6 +1,6 @@
 /**
- * Checks docs/spec-coverage.md and docs/security.md: every rule of the specifications and every promise names tests that exist
- * and, given the JSON reports of all suites, that have run and passed.
+ * Checks that every test listed in docs/development/spec-coverage.md and docs/development/security-tests.md exists.
+ * If you pass the JSON reports of all suites, it also checks that those tests ran and passed.
  *
  *   node scripts/spec-coverage.ts [REPORT...]
  */

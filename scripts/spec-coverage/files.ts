@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import type { RanTest } from "./coverage.ts";
 
-/** The pages whose rows name the tests that prove them. */
-export const coveragePages = ["docs/spec-coverage.md", "docs/security.md"] as const;
+/** The pages that list rules together with the tests that cover them. */
+export const coveragePages = ["docs/development/spec-coverage.md", "docs/development/security-tests.md"] as const;
 
 /** Text of a file of the repository, with that of the tables of cases, and of the worlds, from which it makes tests. */
 export function existingFile(file: string): string | undefined {
