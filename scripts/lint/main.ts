@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, statSync } from "node:fs";
 import { check } from "./architecture.ts";
 import { checkNpx } from "./npx.ts";
+import { checkWording } from "./wording.ts";
 
 const listed = execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {
   encoding: "utf8",
@@ -11,7 +12,7 @@ const findings = listed
   .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile())
   .flatMap((file) => {
     const text = readFileSync(file, "utf8");
-    return [...(/\.tsx?$/.test(file) ? check(file, text) : []), ...checkNpx(file, text)];
+    return [...(/\.tsx?$/.test(file) ? check(file, text) : []), ...checkNpx(file, text), ...checkWording(file, text)];
   });
 for (const { file, line, message } of findings) console.error(`${file}:${line}: ${message}`);
 process.exitCode = findings.length === 0 ? 0 : 1;
