@@ -19,7 +19,7 @@ export interface JobContext {
   readonly job: JobPlan;
   readonly instance?: Instance;
   /** In its concurrency group. */
-  readonly place?: ConcurrencyStatus;
+  readonly membership?: ConcurrencyStatus;
   /** All jobs as this pass has left them so far; producers come before consumers. */
   readonly jobs: Jobs;
   readonly values: RunValues;

@@ -55,11 +55,11 @@ export type Unready =
 export function observeNeeds(context: JobContext, ending: Ending | undefined): "wait" | "ready" | Unready {
   const { job, jobs, now } = context;
   if (ending !== undefined) return { type: "SKIP", ...ending, now };
-  const superseded = whySuperseded(context.place);
+  const superseded = whySuperseded(context.membership);
   if (superseded !== undefined) {
     return {
       type: "CANNOT_START",
-      reason: context.place?.group ? "Superseded" : "ExpressionFailed",
+      reason: context.membership?.group ? "Superseded" : "ExpressionFailed",
       message: superseded,
       now,
     };

@@ -219,7 +219,7 @@ test("who comes back after everything was removed is told that nothing more is k
   stored.rotate();
   world.pod("p1").print(world.line("other", 1, "what pushed it out"));
   const rest = await (await world.follow("a", { cursor: last?.cursor ?? "" })).rest();
-  expect(messages(rest)).toEqual([expect.stringMatching(/^nothing more of attempt 1 is kept: /)]);
+  expect(messages(rest)).toEqual([expect.stringMatching(/^no more output of attempt 1 is available: /)]);
 });
 
 test("a snapshot whose beginning the node removed says so where fewer records are left than asked for", async () => {
