@@ -6,6 +6,7 @@ import socket
 from collections.abc import Iterator
 from contextlib import ExitStack
 from pathlib import Path
+from typing import Any
 
 import pytest
 from kruntimes import (
@@ -58,6 +59,15 @@ def test_a_command_that_cannot_start_has_the_reason(session: Session) -> None:
 
 def test_a_command_string_runs_in_bash_or_in_the_given_shell(session: Session) -> None:
     assert [session.exec("echo $0", shell=shell).stdout for shell in (None, "sh")] == ["bash\n", "sh\n"]
+
+
+def test_a_path_object_works_and_a_wrong_argument_is_named(session: Session) -> None:
+    session.write_file(Path("d/a.txt"), "x")
+    assert (session.read_file(Path("d/a.txt")), session.list_files(Path("d"))) == (b"x", ["a.txt"])
+    wrong: list[dict[str, Any]] = [{"timeout": "5m"}, {"env": {"A": 1}}]
+    for arguments in wrong:
+        with pytest.raises(TypeError, match=f"^{next(iter(arguments))}"):
+            session.exec("true", **arguments)
 
 
 def test_an_oversized_command_fails_alone(session: Session) -> None:

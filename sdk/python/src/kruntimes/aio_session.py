@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import ssl
 from asyncio import TimeoutError as WaitTimeout
 from asyncio import sleep
@@ -17,6 +18,7 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketExce
 from websockets.typing import Subprotocol
 
 from . import endpoints, requests
+from .arguments import checked_env, milliseconds
 from .errors import OperationError, SessionEndedError, UnreachableError, error_of
 from .models import CommandResult, task_of
 from .operations import Operation
@@ -70,8 +72,8 @@ class AsyncSession:
             **({"shell": command} if isinstance(command, str) else {"argv": list(command)}),
             "input": input is not None,
             "directory": directory,
-            "env": env and dict(env),
-            "timeoutMs": timeout and round(timeout * 1000),
+            "env": env and checked_env(env),
+            "timeoutMs": timeout and milliseconds(timeout),
         }
         operation = Operation({"command": {k: v for k, v in given.items() if v is not None}}, input, key)
         try:
@@ -82,20 +84,20 @@ class AsyncSession:
         stdout, stderr = operation.text("stdout"), operation.text("stderr")
         return CommandResult(result["exitCode"], stdout, stderr, result.get("message"), result.get("signal"))
 
-    async def write_file(self, path: str, content: str | bytes, *, append: bool = False) -> None:
+    async def write_file(self, path: str | os.PathLike[str], content: str | bytes, *, append: bool = False) -> None:
         """Writes a file atomically, and creates its parent directories. Set `append` to add to an existing file."""
-        await self._run(Operation({"writeFile": {"path": path, "append": append}}, content))
+        await self._run(Operation({"writeFile": {"path": os.fspath(path), "append": append}}, content))
 
-    async def read_file(self, path: str) -> bytes:
+    async def read_file(self, path: str | os.PathLike[str]) -> bytes:
         """Returns the contents of a file. Raises `OperationError` with the reason `NotFound` if it does not exist."""
-        operation = Operation({"readFile": {"path": path}})
+        operation = Operation({"readFile": {"path": os.fspath(path)}})
         await self._run(operation)
         return bytes(operation.output["stdout"])
 
-    async def list_files(self, path: str = ".") -> list[str]:
+    async def list_files(self, path: str | os.PathLike[str] = ".") -> list[str]:
         """Returns the sorted names of the entries in a directory."""
         names: list[str] = []
-        request: dict[str, str | int] = {"path": path, "limit": 1000}
+        request: dict[str, str | int] = {"path": os.fspath(path), "limit": 1000}
         while True:
             page = await self._run(Operation({"listFiles": request}))
             names += [file["name"] for file in page.get("files", [])]

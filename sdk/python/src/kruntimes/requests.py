@@ -13,6 +13,7 @@ from urllib.parse import quote
 import httpx
 
 from . import framing
+from .arguments import checked_env, duration
 from .errors import error_of
 from .models import LogLine
 
@@ -28,8 +29,8 @@ class Request:
     headers: Mapping[str, str] = field(default_factory=dict)
     content: bytes = b""
 
-    def waiting(self, duration: str) -> Request:
-        return replace(self, params={**self.params, "wait": duration})
+    def waiting(self, wait: str) -> Request:
+        return replace(self, params={**self.params, "wait": wait})
 
     def without_wait(self) -> Request:
         """A retry does not wait, so it also succeeds behind a proxy whose timeout is shorter than the poll."""
@@ -51,9 +52,9 @@ def submit(
     if args:
         spec["mode"] = {"task": {"args": list(args)}}
     if env:
-        spec["env"] = [{"name": name, "value": value} for name, value in env.items()]
+        spec["env"] = [{"name": name, "value": value} for name, value in checked_env(env).items()]
     if timeout is not None:
-        spec["timeout"] = timeout
+        spec["timeout"] = duration(timeout)
     headers = {"idempotency-key": key, "content-type": "application/json"}
     return Request("POST", _tasks(namespace), headers=headers, content=json.dumps(spec).encode())
 
@@ -75,7 +76,7 @@ def open_session(
 ) -> Request:
     spec = {
         "runtime": runtime,
-        "env": [{"name": name, "value": value} for name, value in env.items()],
+        "env": [{"name": name, "value": value} for name, value in checked_env(env).items()],
         "mode": {"session": {"idleTimeoutSeconds": idle_timeout}},
         **({"isolation": "Pod"} if isolated else {}),
     }

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import ssl
 from time import sleep
 from collections.abc import Callable, Mapping, Sequence
@@ -16,6 +17,7 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketExce
 from websockets.typing import Subprotocol
 
 from . import endpoints, requests
+from .arguments import checked_env, milliseconds
 from .errors import OperationError, SessionEndedError, UnreachableError, error_of
 from .models import CommandResult, task_of
 from .operations import Operation
@@ -69,8 +71,8 @@ class Session:
             **({"shell": command} if isinstance(command, str) else {"argv": list(command)}),
             "input": input is not None,
             "directory": directory,
-            "env": env and dict(env),
-            "timeoutMs": timeout and round(timeout * 1000),
+            "env": env and checked_env(env),
+            "timeoutMs": timeout and milliseconds(timeout),
         }
         operation = Operation({"command": {k: v for k, v in given.items() if v is not None}}, input, key)
         try:
@@ -81,20 +83,20 @@ class Session:
         stdout, stderr = operation.text("stdout"), operation.text("stderr")
         return CommandResult(result["exitCode"], stdout, stderr, result.get("message"), result.get("signal"))
 
-    def write_file(self, path: str, content: str | bytes, *, append: bool = False) -> None:
+    def write_file(self, path: str | os.PathLike[str], content: str | bytes, *, append: bool = False) -> None:
         """Writes a file atomically, and creates its parent directories. Set `append` to add to an existing file."""
-        self._run(Operation({"writeFile": {"path": path, "append": append}}, content))
+        self._run(Operation({"writeFile": {"path": os.fspath(path), "append": append}}, content))
 
-    def read_file(self, path: str) -> bytes:
+    def read_file(self, path: str | os.PathLike[str]) -> bytes:
         """Returns the contents of a file. Raises `OperationError` with the reason `NotFound` if it does not exist."""
-        operation = Operation({"readFile": {"path": path}})
+        operation = Operation({"readFile": {"path": os.fspath(path)}})
         self._run(operation)
         return bytes(operation.output["stdout"])
 
-    def list_files(self, path: str = ".") -> list[str]:
+    def list_files(self, path: str | os.PathLike[str] = ".") -> list[str]:
         """Returns the sorted names of the entries in a directory."""
         names: list[str] = []
-        request: dict[str, str | int] = {"path": path, "limit": 1000}
+        request: dict[str, str | int] = {"path": os.fspath(path), "limit": 1000}
         while True:
             page = self._run(Operation({"listFiles": request}))
             names += [file["name"] for file in page.get("files", [])]
