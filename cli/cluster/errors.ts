@@ -125,7 +125,9 @@ async function notFound(error: StatusError, context: ErrorContext): Promise<CliE
 function alreadyExists(error: StatusError, { namespace }: ErrorContext): CliError {
   const { name = "", kind: plural = "" } = error.status.details ?? {};
   const what = ownResources.find((one) => typeof one === "object" && one.plural === plural)?.kind ?? plural;
-  const advice = "Choose another name, or omit the name to have one generated.";
+  // A finished Run or a closed session keeps its name until it is deleted.
+  const reuse = what === "Run" ? ` To reuse the name of a finished Run, run \`krt delete run/${name}\`.` : "";
+  const advice = `Choose another name, or omit the name to have one generated.${reuse}`;
   return cliError(`${what} "${name}" already exists in namespace ${namespace}`, error, exitCodes.refused, advice);
 }
 

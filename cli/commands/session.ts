@@ -78,7 +78,10 @@ export const addSession: AddCommand = (parent, env, end) => {
     .option("-i, --stdin", "pass standard input to the command")
     .option("--directory <path>", "working directory (default: the session's directory)")
     .option("--env <name=value>", "set an environment variable for this command (repeatable)", pairs)
-    .option("--shell <program>", "shell that runs a command string (default: bash if the image has it, otherwise sh)")
+    .option(
+      "--shell <program>",
+      "shell that runs a command string (default: bash with the echo of sh, or sh if the image has no bash)",
+    )
     .option("--background", "start the command in the background, print its ID, and exit without waiting")
     .option(
       "--timeout <duration>",

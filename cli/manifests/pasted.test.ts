@@ -70,3 +70,8 @@ test.each([
 ])("a field of the Go implementation gets advice (%#)", async (text, message) => {
   expect(await lint(text)).toEqual({ code: 2, output: expect.stringMatching(message) });
 });
+
+test.each(["*/5 * * * *", "* * * * *"])("the unquoted cron line %s gets advice", async (line) => {
+  const text = github.replace("on: push", `on:\n  schedule:\n    - cron: ${line}`);
+  expect(await lint(text)).toEqual({ code: 2, output: expect.stringContaining("needs quotes") });
+});

@@ -6,7 +6,7 @@ type Finding = Pick<Problem, "message" | "advice"> & { readonly offset: number }
 
 const oddSpace = String.raw`[\u00A0\u2000-\u200B\u202F\u2060\u3000]`;
 const loneCr = /\r(?!\n)/;
-const suspicious = new RegExp(`${oddSpace}|${loneCr.source}|\`\`\`|~~~`);
+const suspicious = new RegExp(`${oddSpace}|${loneCr.source}|\`\`\`|~~~|: +\\*[ /]`);
 
 /** An odd space that takes the place of indentation, or of the space after a dash, a key or a colon. */
 const inKey = new RegExp(String.raw`^(?:-|[\w./-]+:|[\w./-]+(?=${oddSpace}+:))?(?=${oddSpace})`);
@@ -40,6 +40,11 @@ function firstFinding(text: string): Finding | undefined {
     if (cr >= 0 && cr < token.length) {
       const message = "this line ends with a carriage return (CR) alone";
       return { offset: offset + cr, message, advice: "Save the file with LF or CRLF line endings." };
+    }
+    // The most common mistake in a cron line. YAML reads it as an alias.
+    if (type === "alias" && /^\*(\/\d|$)/.test(token)) {
+      const advice = 'Put quotes around it, as in cron: "*/5 * * * *".';
+      return { offset, message: "a value that starts with * needs quotes in YAML", advice };
     }
     const finding = type === "plain" && !isContent ? inPlainScalar(withNext, isValue) : undefined;
     if (finding !== undefined) return { ...finding, offset: offset + finding.offset };

@@ -20,7 +20,7 @@ export class CopyReport {
   /** Reports an entry that should have been copied. The command fails at the end. */
   fail(path: string, reason: string): void {
     this.#failures++;
-    this.skip(path, reason);
+    this.#write(`krt: ${printable(`could not copy ${path}: ${reason}`)}\n`);
   }
 
   /** Copies one entry, and reports an error that affects only that entry. */

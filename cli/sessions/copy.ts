@@ -74,7 +74,8 @@ async function upload(context: CopyContext, from: string, to: string): Promise<v
     });
   }
   const isInto = to.endsWith("/") || (await remoteKind(session, to)) === "Directory";
-  const target = isInto ? remoteJoin(to, basename(resolve(from))) : to;
+  // As with `cp -r`, `DIRECTORY/.` means the contents of the directory.
+  const target = isInto && !/[\\/]\.$/.test(from) ? remoteJoin(to, basename(resolve(from))) : to;
   if (kind === "Directory") await uploadDirectory(context, from, target, []);
   else await uploadFile(context, from, target);
 }
@@ -112,7 +113,10 @@ async function uploadDirectory(
 async function download(context: CopyContext, from: string, to: string): Promise<void> {
   const { files, session } = context;
   const kind = await remoteKind(session, from);
-  if (kind === undefined) throw new CliError(`file "${from}" not found in the session`, { advice: "Check the path." });
+  if (kind === undefined) {
+    const advice = /[*?]/.test(from) ? "Wildcards are not expanded. Copy the directory instead." : "Check the path.";
+    throw new CliError(`file "${from}" not found in the session`, { advice });
+  }
   const isInto = to.endsWith("/") || to.endsWith(sep) || (await files.kind(to)) === "Directory";
   const name = posix.basename(from);
   const keepsName = isInto && name !== "." && name !== ".." && !/^~\/*$/.test(from);

@@ -241,7 +241,7 @@ test("a name may have its kind before it, and a word that is a kind is told as o
 test("what is there already is told as that", async () => {
   const err =
     'krt: Run "seven" already exists in namespace default\n' +
-    "     Choose another name, or omit the name to have one generated.\n";
+    "     Choose another name, or omit the name to have one generated. To reuse the name of a finished Run, run `krt delete run/seven`.\n";
   expect(await krt("run", "--name", "seven", "--", "true")).toEqual({ code: 5, out: "", err });
 });
 

@@ -162,7 +162,7 @@ test("a copy follows a link that you name, but a directory from a session cannot
   execFileSync("sh", ["-ec", "mkdir l; echo old > kept; ln -s ../kept l/a"], { cwd: directory });
   expect(await krt(["cp", "links:l", directory])).toMatchObject({
     code: 1,
-    err: expect.stringMatching(/skipped \S*l\/a: /),
+    err: expect.stringMatching(/could not copy \S*l\/a: /),
   });
   const contents = () => Promise.all(["kept", "l/b"].map((name) => readFile(join(directory, name), "utf8")));
   expect(await contents()).toEqual(["old\n", "new\n"]);
@@ -220,4 +220,12 @@ test("a background command returns its id at once and blocks neither other comma
   });
   await krt(["close", "server"]);
   expect((await cluster.finished("server")).status?.phase).toBe("Succeeded");
+});
+
+test("DIRECTORY/. copies the contents of the directory", async () => {
+  await open("contents");
+  await mkdir(join(directory, "contents"));
+  await writeFile(join(directory, "contents/a"), "");
+  await krt(["cp", `${directory}/contents/.`, "contents:d/"]);
+  expect((await krt(["exec", "contents", "ls d"])).out).toBe("a\n");
 });

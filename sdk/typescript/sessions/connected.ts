@@ -11,6 +11,7 @@ import { OperationFailedError, withOutput } from "./errors.ts";
 import { bytesOf } from "./remote-input.ts";
 import type { RemoteOperation } from "./remote-operation.ts";
 import type { CommandOptions, Content, OutputPiece, Sandbox, SessionCommand, SpawnOptions } from "./sandbox.ts";
+import { warnAboutUnknownOptions } from "./unknown-options.ts";
 
 /** What {@link Sandbox.exec} keeps of the output in bytes. More is an error: {@link Sandbox.spawn} has no limit. */
 const maxOutputBytes = 64 * 1024 * 1024;
@@ -54,7 +55,8 @@ export class ConnectedSession implements Sandbox {
   }
 
   #beginCommand(command: string | readonly string[], options: SpawnOptions): RemoteOperation {
-    const { directory, env, timeoutMs, signal, input, terminal, background, shell, id } = options;
+    const { directory, env, timeoutMs, signal, input, terminal, background, shell, id, ...unknown } = options;
+    warnAboutUnknownOptions(unknown);
     signal?.throwIfAborted();
     const content = {
       ...programOf(command, shell),

@@ -1,6 +1,6 @@
 import { getEventListeners } from "node:events";
 import { PassThrough } from "node:stream";
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { sleep } from "#kube/ports.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { failure, type MessageSocket, StatusError, TransportError } from "#kube/transport.ts";
@@ -303,4 +303,12 @@ test("the shell option runs a command string in that shell, and is rejected for 
   await after(10, sandbox().exec(script, { shell: "zsh" }));
   expect(stage.started).toMatchObject([{ args: ["zsh", "-c", script] }]);
   await expect(sandbox().exec(["true"], { shell: "zsh" })).rejects.toThrow("only to a command string");
+});
+
+test("an unknown option prints one warning that names the right option", async () => {
+  const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const options = { env: {}, cwd: "d" };
+  for (const id of ["a", "b"]) await after(10, sandbox().exec(shell({ durationMs: 1 }), { ...options, id }));
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/"cwd"; use "directory"/)]]);
 });
