@@ -38,5 +38,7 @@ function isNarrower(keyword: string, then: Schema, now: Schema): boolean {
   if (keyword.startsWith("min")) return !(Number(now[keyword]) <= Number(then[keyword]));
   // A further alternative only takes more.
   if (keyword === "pattern" && String(now.pattern).startsWith(`${then.pattern}|`)) return false;
+  // So does an optional `./` at the start.
+  if (keyword === "pattern" && String(now.pattern).replace(String.raw`^(\./)*`, "^") === then.pattern) return false;
   return ["type", "pattern", "format"].includes(keyword) && !isDeepStrictEqual(then[keyword], now[keyword]);
 }
