@@ -253,7 +253,11 @@ test.each([
 });
 
 test.each([
-  ["two of one name", matrixOf(leaving("Succeeded", "a"), leaving("Succeeded", "a")), '"test.0" and "test.1" have one'],
+  [
+    "two of one name",
+    matrixOf(leaving("Succeeded", "a"), leaving("Succeeded", "a")),
+    '"test.0" and "test.1" both produced',
+  ],
   [
     "more than a Run takes",
     { test: leaving("Succeeded", ...Array.from({ length: 33 }, (_, n) => `a${n}`)) },

@@ -9,5 +9,5 @@ test("the name of a Runtime may be computed, and has to be one", () => {
   expect(named("No Name")).toEqual({ ok: false, message: '"No Name" is not a valid Runtime name' });
   expect(named("a".repeat(63))).toMatchObject({ ok: true });
   // Of a long text the beginning is enough.
-  expect(named("a".repeat(5000))).toEqual({ ok: false, message: expect.stringMatching(/^"a{80}" cannot/) });
+  expect(named("a".repeat(5000))).toEqual({ ok: false, message: expect.stringMatching(/^"a{80}" is not a valid/) });
 });
