@@ -34,9 +34,9 @@ test("all invalid inputs are reported together", () => {
   expect(saidBy(() => typedInputs(release, { versoin: "1", count: "many", level: "middle" }))).toEqual([
     "krt: invalid inputs for Workflow release",
     '     versoin: Workflow release has no input "versoin". Its inputs: version, count, dry and level.',
-    '     version: Workflow release must get input "version". Give it a value.',
-    '     count: "many" is no number. Write a number, e.g. 3 or 1.5.',
-    '     level: "middle" is none of the options. Choose one of low and high.',
+    '     version: Workflow release requires input "version". Give it a value.',
+    '     count: "many" is not a number. Use a number, for example 3 or 1.5.',
+    '     level: "middle" is not one of the options. Choose one of low and high.',
     "     Did you mean version?",
   ]);
 });

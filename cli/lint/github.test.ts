@@ -52,14 +52,14 @@ const habits: Record<string, [snippets: Parameters<typeof lintWith>[0], messages
   ],
   "a context of GitHub": [
     { step: "env: {SHA: '${{ github.sha }}'}" },
-    /env\.SHA: there is no "github" here\. Use run\.name/,
+    /env\.SHA: unknown name "github"\. Use run\.name/,
   ],
   "a secret in a text": [
     { step: "env: {TOKEN: 'Bearer ${{ secrets.TOKEN }}'}" },
-    /env\.TOKEN: there is no "secrets" here\. .*Secret/,
+    /env\.TOKEN: unknown name "secrets"\. .*Secret/,
   ],
-  "a variable of the repository": [{ step: "env: {A: '${{ vars.A }}'}" }, /env\.A: there is no "vars" here/],
-  "the machine": [{ step: "env: {A: '${{ runner.os }}'}" }, /env\.A: there is no "runner" here/],
+  "a variable of the repository": [{ step: "env: {A: '${{ vars.A }}'}" }, /env\.A: unknown name "vars"/],
+  "the machine": [{ step: "env: {A: '${{ runner.os }}'}" }, /env\.A: unknown name "runner"/],
   hashFiles: [
     { step: "env: {A: \"${{ hashFiles('a') }}\"}" },
     /env\.A: there is no function "hashFiles"\. .*sha256sum/,

@@ -36,21 +36,21 @@ const cases: Record<string, { text: string; want: string }> = {
         "- name: make\n          run: |\n            true\n            echo ${{ nope }} x",
       ),
     ),
-    want: `ci.yaml:18:22: Workflow ci: spec.jobs.build.steps[0].run: there is no "nope" here. Known here: needs, jobs, inputs, run, job, env and steps. Strings stand in single quotes.
+    want: `ci.yaml:18:22: Workflow ci: spec.jobs.build.steps[0].run: unknown name "nope". Available names: needs, jobs, inputs, run, job, env and steps. If you meant a string, put it in single quotes.
                 echo \${{ nope }} x
                          ^
 `,
   },
   "an expression in quotes with doubled ones": {
     text: joined(runtime, workflow.replace("run: make", "run: 'echo ''a'' ${{ nope }}'")),
-    want: `ci.yaml:15:45: Workflow ci: spec.jobs.build.steps[0].run: there is no "nope" here. Known here: needs, jobs, inputs, run, job, env and steps. Strings stand in single quotes.
+    want: `ci.yaml:15:45: Workflow ci: spec.jobs.build.steps[0].run: unknown name "nope". Available names: needs, jobs, inputs, run, job, env and steps. If you meant a string, put it in single quotes.
             - {name: make, run: 'echo ''a'' \${{ nope }}'}
                                                 ^
 `,
   },
   "an expression in double quotes with escapes": {
     text: joined(runtime, workflow.replace("run: make", 'run: "echo \\"a\\" \\x41 ${{ nope }}"')),
-    want: `ci.yaml:15:50: Workflow ci: spec.jobs.build.steps[0].run: there is no "nope" here. Known here: needs, jobs, inputs, run, job, env and steps. Strings stand in single quotes.
+    want: `ci.yaml:15:50: Workflow ci: spec.jobs.build.steps[0].run: unknown name "nope". Available names: needs, jobs, inputs, run, job, env and steps. If you meant a string, put it in single quotes.
             - {name: make, run: "echo \\"a\\" \\x41 \${{ nope }}"}
                                                      ^
 `,
@@ -63,7 +63,7 @@ const cases: Record<string, { text: string; want: string }> = {
         "- name: make\n          run: >\n            echo\n            ${{ nope }}",
       ),
     ),
-    want: `ci.yaml:16:11: Workflow ci: spec.jobs.build.steps[0].run: there is no "nope" here. Known here: needs, jobs, inputs, run, job, env and steps. Strings stand in single quotes.
+    want: `ci.yaml:16:11: Workflow ci: spec.jobs.build.steps[0].run: unknown name "nope". Available names: needs, jobs, inputs, run, job, env and steps. If you meant a string, put it in single quotes.
               run: >
               ^
 `,
@@ -76,14 +76,14 @@ const cases: Record<string, { text: string; want: string }> = {
         .replace("run: make", `run: 'print("\${{ needs.first.result }}")'`)
         .concat("    first: {runs-on: bash, steps: [{name: s, run: x}]}\n"),
     ),
-    want: `ci.yaml:17:37: Workflow ci: spec.jobs.build.steps[0].run: an expression cannot stand inside a Python string. Leave the quotes away: the value is a string already. Join it with other text by +: "v" + EXPRESSION.
+    want: `ci.yaml:17:37: Workflow ci: spec.jobs.build.steps[0].run: an expression cannot appear inside a Python string. Remove the quotes, because the value is already a string. To combine it with other text, use +: "v" + EXPRESSION.
             - {name: make, run: 'print("\${{ needs.first.result }}")'}
                                         ^
 `,
   },
   "a job that needs itself": {
     text: joined(runtime, workflow.replace("runs-on: bash", "runs-on: bash\n      needs: build")),
-    want: `ci.yaml:14:7: Workflow ci: spec.jobs.build.needs[0]: job "build" needs itself. Take it out of the list.
+    want: `ci.yaml:14:7: Workflow ci: spec.jobs.build.needs[0]: job "build" needs itself. Remove the job from its own needs.
           needs: build
           ^
 `,
@@ -140,8 +140,8 @@ test("an unquoted value is reported, unless it cannot contain spaces or is meant
   const { code, out } = await lint({ "ci.yaml": joined(runtime, workflow.replace(/ {2}jobs:[\s\S]*/, jobs)) });
   expect(code).toBe(0);
   expect(out.split("\n").filter((line) => /^\S/.test(line))).toEqual([
-    expect.stringMatching(/^ci\.yaml:22:22: warning: .*one word all the same/),
-    expect.stringMatching(/^ci\.yaml:23:18: warning: .*one word all the same/),
+    expect.stringMatching(/^ci\.yaml:22:22: warning: .*receives it as a single word/),
+    expect.stringMatching(/^ci\.yaml:23:18: warning: .*receives it as a single word/),
   ]);
 });
 
@@ -176,7 +176,7 @@ test("problems in several files are reported together, in file order", async () 
   });
   expect(out.split("\n").filter((line) => /^\S/.test(line))).toEqual([
     'a.yaml:2:1: unknown kind "Workflw". Did you mean Workflow?',
-    'b.yaml:14:15: Workflow ci: spec.jobs.build.needs[0]: job "build" needs itself. Take it out of the list.',
+    'b.yaml:14:15: Workflow ci: spec.jobs.build.needs[0]: job "build" needs itself. Remove the job from its own needs.',
     'b.yaml:14:22: Workflow ci: spec.jobs.build.needs[1]: there is no job "other". Other jobs: none.',
   ]);
 });

@@ -102,5 +102,5 @@ test("a problem in a script is reported once", async () => {
   const text = "jobs: {a: {runs-on: ubuntu-latest, steps: [{run: '${{ github.sha }}'}]}}";
   const { env, out } = fakeEnvironment(fakeFiles({ "ci.yml": text }));
   await runCommand(["workflow", "lint", "ci.yml"], env);
-  expect(out.text.match(/cannot be the command/g)).toHaveLength(1);
+  expect(out.text.match(/cannot be used as a command name/g)).toHaveLength(1);
 });

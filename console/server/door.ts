@@ -23,7 +23,7 @@ export interface Authenticator {
    * @returns the user name, if the cluster reports it
    * @throws StatusError if the token is invalid
    */
-  enter(token: string): Promise<string | undefined>;
+  login(token: string): Promise<string | undefined>;
   /** Returns the cluster access for a login's secret. @throws StatusError if the secret is no longer valid */
   callerOf(secret: string): ClusterAccess;
   /** Closes the connections that the authenticator has opened. */
@@ -39,7 +39,7 @@ export function ownDoor(client: Client, key: string): Authenticator {
   const closed = new AbortController().signal;
   return {
     own: true,
-    async enter(token) {
+    async login(token) {
       if (isKey(token)) return undefined;
       const message =
         "this link belongs to a console that has stopped; open the latest link that `krt console` printed";
@@ -67,7 +67,7 @@ export function tokenDoor({ connect, clock }: TokenDoorOptions): Authenticator {
   const clients = new ClientCache(connect, clock);
   return {
     own: false,
-    async enter(token) {
+    async login(token) {
       const client = connect(token);
       try {
         return await userOf(client);

@@ -50,7 +50,7 @@ export function addSessionRoutes(app: FastifyInstance, deps: Deps): void {
       throw new StatusError(failure(400, "BadRequest", "the token is missing; paste a token to log in"));
     }
     const secret = token.trim();
-    const user = await door.enter(secret);
+    const user = await door.login(secret);
     const login = { id: random.uuid(), user, secret, expiresAt: clock.now() + sessionMs };
     const { header, overflow } = await cookies.store(login);
     reply.header("set-cookie", header);

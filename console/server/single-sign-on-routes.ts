@@ -58,7 +58,7 @@ export function addSingleSignOnRoutes(app: FastifyInstance, deps: Deps): void {
     if (pending === undefined) return reply.redirect("/#login=late");
     try {
       const tokens = await singleSignOn.end(new URL(request.url, originOf(request)), pending);
-      const user = await door.enter(tokens.idToken);
+      const user = await door.login(tokens.idToken);
       const expiresAt = clock.now() + sessionMs;
       if (tokens.refreshToken === undefined && tokenExpiry(tokens.idToken) < expiresAt) {
         const advice = "most providers need the scope offline_access in console.oidc.scopes";

@@ -82,7 +82,7 @@ class World {
       runtimeOf: (name) => this.runtimes.get(name),
       honoursDeprecated: true,
       waitingBelow: () => [],
-      inbox: { pending: [], told: [] },
+      inbox: { pending: [], reported: [] },
       refused: this.refused,
       sightings: this.sightings,
     };

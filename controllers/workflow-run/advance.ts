@@ -50,9 +50,11 @@ export function* advancing(seen: Seen, now: number): Work<Advanced> {
   const effects = new Map<string, Effect>();
   const add = (effect: Effect) => effects.set(JSON.stringify(effect), effect);
 
-  const { told, pending } = seen.inbox;
+  const { reported, pending } = seen.inbox;
   const tidied =
-    told.length === 0 ? before : step(workflowRunMachine, before, { type: "FORGET_ACTIONS", uids: told }).snapshot;
+    reported.length === 0
+      ? before
+      : step(workflowRunMachine, before, { type: "FORGET_ACTIONS", uids: reported }).snapshot;
   const informed = observeSpec(seen, tidied, now);
   const plan = seen.source.kind === "plan" && seen.source.compiled.ok ? seen.source.compiled.plan : undefined;
   const budget = new Budget(seen.run.status);

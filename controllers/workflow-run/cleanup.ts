@@ -11,11 +11,11 @@ const cleanupMs = 300_000;
  * Which steps may run: all steps that are due, only the steps whose `if` is true even though the job must end, or none.
  * As on GitHub, `if` is evaluated again for a running step, so a step with `always()` is not cancelled.
  */
-export type Course = "goes on" | "cleans up" | "ends";
+export type Course = "continues" | "cleans up" | "ends";
 
 /** Determines which steps of a running job may run. */
 export function courseOf(context: JobContext, job: JobStatus): Course {
-  if (job.phase !== "Stopping") return "goes on";
+  if (job.phase !== "Stopping") return "continues";
   return mayCleanUp(context, job) ? "cleans up" : "ends";
 }
 

@@ -13,7 +13,7 @@ const seen: Seen = {
   workspaces: new Map(),
   children: new Map(),
   waitingBelow: () => [],
-  inbox: { pending: [], told: [] },
+  inbox: { pending: [], reported: [] },
   honoursDeprecated: true,
   runtimeOf: () => undefined,
   refused: new Map(),

@@ -1,6 +1,6 @@
 /** What happened in one execution, kept until the reader has taken it. Pure; used by the executor and its simulated double. */
 import type { ExecutionEvent, ExecutionExit, OutputStream } from "#runtime/executor-client.ts";
-import { eventCost, outputChunkBytes, togetherMs } from "#runtime/proto/limits.ts";
+import { eventCost, outputChunkBytes, sharedTimestampMs } from "#runtime/proto/limits.ts";
 
 /**
  * Events in order of arrival, numbered from 1. No event is dropped before it is acknowledged. Instead, the log reports when it
@@ -128,7 +128,7 @@ export class EventLog {
 
   #isOpen(event: ExecutionEvent & { readonly kind: "output" }, time: number, more: number): boolean {
     const isUnread = event.seq > this.#read;
-    return isUnread && time - event.time <= togetherMs && event.bytes.byteLength + more <= outputChunkBytes;
+    return isUnread && time - event.time <= sharedTimestampMs && event.bytes.byteLength + more <= outputChunkBytes;
   }
 
   /** Concatenates two chunks in a buffer that has spare capacity for more. */

@@ -1,7 +1,7 @@
 import type { ExecutionEvent, OutputStream } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { KeptEvents } from "#runtime/proto/kept-events.ts";
-import { outputChunkBytes, retainedBytes, togetherMs } from "#runtime/proto/limits.ts";
+import { outputChunkBytes, retainedBytes, sharedTimestampMs } from "#runtime/proto/limits.ts";
 
 /** Below what an executor keeps, and above the two events over which a line may reach. */
 const mostWaitingBytes = retainedBytes - outputChunkBytes;
@@ -55,7 +55,7 @@ export class Printed {
   #isTogether(event: ExecutionEvent): boolean {
     const [first] = this.#together;
     if (first === undefined) return true;
-    return event.kind === "output" && event.stream === first.stream && event.time - first.time <= togetherMs;
+    return event.kind === "output" && event.stream === first.stream && event.time - first.time <= sharedTimestampMs;
   }
 
   #add(event: Output): void {

@@ -69,7 +69,7 @@ export function parseOutputs(
       if (delimiter === "") return invalid(number, `the delimiter after "${shorten(key)}<<" is missing`);
       const end = findDelimiter(lines, index, delimiter);
       if (end < 0)
-        return invalid(number, `the closing delimiter "${shorten(delimiter)}" was not found on a line by itself`);
+        return invalid(number, `the closing delimiter "${shorten(delimiter)}" was not found on a separate line`);
       value = lines.slice(index, end).join("\n");
       index = end + 1;
     } else {

@@ -19,7 +19,7 @@ export const acknowledgeEveryBytes = 128 * 1024;
 export const outputChunkBytes = 64 * 1024;
 
 /** Output that is written within this many milliseconds may share one timestamp. */
-export const togetherMs = 5;
+export const sharedTimestampMs = 5;
 
 /** The largest message in either direction. It easily holds 256 arguments and 256 variables of 8 KiB each. */
 export const messageBytes = 8 * 1024 * 1024;

@@ -87,7 +87,7 @@ test("inputs of a Retry are judged at admission by the frozen Workflow, and what
       spec: { ...spec, retry: { inputs: { region } } },
     });
   };
-  await expect(retry("east")).rejects.toThrow('"east" is none of the options. Choose one of north and south.');
+  await expect(retry("east")).rejects.toThrow('"east" is not one of the options. Choose one of north and south.');
   await retry("south");
   const ended = await until(admin, workflowRuns, ci, ({ status }) => status?.phase === "Succeeded");
   expect(ended.status).toMatchObject({ attempt: 2, inputs: { region: "south" } });

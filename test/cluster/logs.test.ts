@@ -316,7 +316,7 @@ test("the kubelet changes the file of a log that is followed: what it took away 
   expect([left.lastSeq, left.shown + left.missing]).toEqual([followed.lastSeq, followed.lastSeq]);
   if (ownCluster) expect(left.missing).toBeGreaterThan(0);
   const { items } = await logs.getLogs(namespace.name, "before-it").do().snapshot();
-  if (ownCluster) expect(messages(items)).toEqual([expect.stringContaining("nothing of attempt 1 is kept")]);
+  if (ownCluster) expect(messages(items)).toEqual([expect.stringContaining("no output of attempt 1 is available")]);
   console.log(`followed over a change of files: ${JSON.stringify(followed)}; read afterwards: ${JSON.stringify(left)}`);
 });
 

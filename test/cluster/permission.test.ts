@@ -52,7 +52,7 @@ test("the roles of the example: by name, by group, and nothing for everybody els
   expect(await answer(ann(), inWorkspace(n, "ann-releases", "releases"))).toMatchObject({
     code: 403,
     text: expect.stringContaining(
-      `runs.kruntimes.io "ann-releases" is forbidden: user "ann" may not use PersistentWorkspace releases in namespace ${n}; it takes the verb "use" on persistentworkspaces/use`,
+      `runs.kruntimes.io "ann-releases" is forbidden: user "ann" may not use PersistentWorkspace releases in namespace ${n}; this requires the verb "use" on persistentworkspaces/use`,
     ),
   });
   // As the guide has it.
@@ -209,11 +209,11 @@ test("the controller needs no right: it proves that a workspace is that of the j
     uid: "00000000-0000-4000-8000-000000000000",
   }));
   const refused: Record<string, [New<Run>, string]> = {
-    "another job's workspace": [cross, "is not that of one job"],
-    "no owner": [childOf(build, "x", { ownerReferences: [] }), "the Run has no WorkflowRun as its controller"],
+    "another job's workspace": [cross, "do not have the same"],
+    "no owner": [childOf(build, "x", { ownerReferences: [] }), "the Run is not controlled by a WorkflowRun"],
     "a stale owner": [childOf(build, "x", { ownerReferences: stale }), "belong to different WorkflowRuns"],
     "no labels": [childOf(build, "x", { labels: {} }), "is not the UID of the WorkflowRun"],
-    "a user's workspace": [inWorkspace(n, "x", "reports"), "the Run has no WorkflowRun as its controller"],
+    "a user's workspace": [inWorkspace(n, "x", "reports"), "the Run is not controlled by a WorkflowRun"],
   };
   for (const [what, [run, says]] of Object.entries(refused)) {
     expect(await answer(controller(), run), what).toMatchObject({ code: 403, text: expect.stringContaining(says) });

@@ -56,7 +56,7 @@ test("nobody sees anything without a token; with one the page that was asked for
   const page = await open("/ns/default/workflowruns/shared");
   await page.getByText("kubectl create token").waitFor();
   await logIn(page, "wrong");
-  await page.getByText("the cluster does not know this token").waitFor();
+  await page.getByText("the cluster rejected this token").waitFor();
   await logIn(page, "of-ann");
   await page.getByRole("log").getByText("hello").waitFor();
   const [cookie] = await page.context().cookies();
@@ -79,7 +79,7 @@ test("single sign-on leads back to the page that was asked for", async () => {
 
 test("a login that was not begun here, or leads elsewhere, is none", async () => {
   const page = await open("/login/callback?code=code&state=x");
-  await page.getByText("was begun in another browser").waitFor();
+  await page.getByText("was started in another browser").waitFor();
   await page.goto(`https://localhost:${running.port}/login?to=//elsewhere.test/`);
   await page.getByRole("heading", { name: "Workflow runs" }).waitFor();
   expect(new URL(page.url()).host).toBe(`localhost:${running.port}`);
@@ -90,7 +90,10 @@ test("a namespace that the token may not look into is told as such", async () =>
   tokens.set("of-bob", ["elsewhere"]);
   const page = await open("/ns/default/workflowruns");
   await logIn(page, "of-bob");
-  await page.getByRole("alert").getByText("you may not list workflowruns.kruntimes.io in namespace default").waitFor();
+  await page
+    .getByRole("alert")
+    .getByText("you do not have permission to list workflowruns.kruntimes.io in namespace default")
+    .waitFor();
   expect(await page.getByText("shared").count()).toBe(0);
   await page.context().close();
 });

@@ -52,8 +52,8 @@ test("an action tells what it will do before, and what became of it", async () =
   const page = await world.open("/ns/default/workflowruns/stopped");
   await page.getByRole("button", { name: "Stop" }).click();
   const dialog = page.getByRole("dialog", { name: "Stop stopped" });
-  await dialog.getByText("What runs is ended").waitFor();
-  await dialog.getByLabel("Why").fill("too late");
+  await dialog.getByText("Running steps are cancelled").waitFor();
+  await dialog.getByLabel("Reason").fill("too late");
   await dialog.getByRole("button", { name: "Stop" }).click();
   await page.getByRole("button", { name: "Retry" }).waitFor();
   const { status } = await world.cluster.get(workflowRuns, "stopped");

@@ -49,16 +49,12 @@ function nobodyAnswers(): void {
 }
 
 test.each([
-  [
-    "cleans up",
-    `trap 'touch MARKER; exit 0' TERM; touch READY; sleep 300 & wait`,
-    "ended after SIGTERM with exit code 0",
-  ],
-  ["does nothing about it", "touch READY; exec sleep 300", "was ended by SIGTERM"],
+  ["cleans up", `trap 'touch MARKER; exit 0' TERM; touch READY; sleep 300 & wait`, "exited with code 0 after SIGTERM"],
+  ["does nothing about it", "touch READY; exec sleep 300", "was terminated by SIGTERM"],
   [
     "does not listen",
     `trap '' TERM; touch READY; sleep 300; sleep 300`,
-    "did not end by SIGTERM and was ended by SIGKILL",
+    "did not exit after SIGTERM and was killed with SIGKILL",
   ],
 ])(
   "a stopped program that %s: its end is within the grace, and the message of the step says how it came",
@@ -75,7 +71,7 @@ test.each([
     const run = await cluster.workflowFinished(name);
     expect(run.status).toMatchObject({ phase: "Failed", reason: "Stopped" });
     const child = await cluster.get(runs, runName);
-    expect(child.status?.message).toMatch(new RegExp(`: enough; its program ${how}$`));
+    expect(child.status?.message).toMatch(new RegExp(`: enough; the program ${how}$`));
     expect(run.status?.jobs?.a?.steps?.[0]).toMatchObject({ phase: "Cancelled", message: child.status?.message });
     expect(existsSync(path("marker"))).toBe(script.includes("MARKER"));
     for await (const { object } of events) {
@@ -111,7 +107,10 @@ test("a run that is suspended starts nothing in the Workflow that a job of it us
   await writeFile(path("go"), "");
   await cluster.until(workflowRuns, inner, ({ status }) => status?.jobs?.a?.steps?.[0]?.phase === "Succeeded");
   const below = await krt(["resume", inner]);
-  expect(below).toMatchObject({ code: 1, err: expect.stringContaining("WorkflowRun held is suspended: resume that") });
+  expect(below).toMatchObject({
+    code: 1,
+    err: expect.stringContaining("WorkflowRun held is suspended, so resume that"),
+  });
   expect((await cluster.get(workflowRuns, inner)).status?.jobs?.a?.steps?.[1]?.phase).toBe("Waiting");
   expect((await krt(["resume", "held"])).code).toBe(0);
   expect((await cluster.workflowFinished("held")).status?.phase).toBe("Succeeded");

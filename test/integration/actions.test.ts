@@ -110,7 +110,10 @@ test("suspend, resume and a gate with an output, by hand", async () => {
   expect((await krt("suspend", "gated")).code).toBe(0);
   expect(await phaseOf("gated")).toBe("Suspended");
   const incomplete = await krt("resume", "gated");
-  expect(incomplete).toMatchObject({ code: 1, err: expect.stringContaining('gate a/approve needs the output "who"') });
+  expect(incomplete).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('gate a/approve requires a value for the output "who"'),
+  });
   expect(incomplete.err).toContain(
     "Answer with krt workflow resume gated --node-field-selector name=a/approve --set-output who=VALUE.",
   );

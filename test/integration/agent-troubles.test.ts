@@ -128,7 +128,7 @@ test("a program that cannot be ended is in the log, and its Run does not pass fo
   world.start();
   await assigned("a", { timeout: "1s" });
   await world.until(() => errors().length > 0);
-  expect(errors()).toMatchObject([{ message: "attempt: it cannot be ended", run: "default/a" }]);
+  expect(errors()).toMatchObject([{ message: "attempt: could not stop the program", run: "default/a" }]);
   expect((await world.status("a")).phase).toBe("Running");
 });
 

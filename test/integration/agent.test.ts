@@ -90,9 +90,9 @@ test("a retry after a timeout has its own clock", async () => {
 });
 
 test.each<[string, SimulatedProgram["onSigterm"], string]>([
-  ["dies of SIGTERM", "dies", "its program was ended by SIGTERM"],
-  ["handles SIGTERM", { afterMs: 500, exitCode: 3 }, "its program ended after SIGTERM with exit code 3"],
-  ["ignores SIGTERM", "ignores", "its program did not end by SIGTERM and was ended by SIGKILL"],
+  ["dies of SIGTERM", "dies", "the program was terminated by SIGTERM"],
+  ["handles SIGTERM", { afterMs: 500, exitCode: 3 }, "the program exited with code 3 after SIGTERM"],
+  ["ignores SIGTERM", "ignores", "the program did not exit after SIGTERM and was killed with SIGKILL"],
 ])(
   "cancelling a running Run ends its program first, and the message says how: one that %s",
   async (_, onSigterm, how) => {

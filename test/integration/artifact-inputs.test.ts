@@ -153,7 +153,7 @@ test("a store that the Runtime does not have is found before the Run is created"
   const of = (runtime: string) =>
     cluster.create(runs, bashRun(`on-${runtime}`, "true", { runtime, artifactInputs: [input("file", "x")] }));
   await expect(of("elsewhere")).rejects.toThrow(
-    'spec.artifactInputs[0].ref: Forbidden: artifact file cannot be read: it is in claim artifacts, Runtime "elsewhere" has claim other.',
+    'spec.artifactInputs[0].ref: Forbidden: artifact file cannot be read: the artifact is in claim artifacts, while Runtime "elsewhere" uses claim other.',
   );
   await expect(of("storeless")).rejects.toThrow('Runtime "storeless" has no artifactStore');
 });

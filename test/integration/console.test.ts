@@ -133,7 +133,7 @@ test("a Workflow is started with inputs as they are typed, and told what does no
   });
   expect(await start({ count: "many" })).toMatchObject({
     code: 422,
-    body: { message: 'inputs.count: "many" is no number. Write a number, e.g. 3 or 1.5.' },
+    body: { message: 'inputs.count: "many" is not a number. Use a number, for example 3 or 1.5.' },
   });
 });
 
@@ -149,7 +149,7 @@ test("an artifact is downloaded as it was stored", async () => {
   expect(await download("empty")).toMatchObject({ code: 200, body: "" });
   expect(await download("other")).toMatchObject({
     code: 404,
-    body: { message: "there is no artifact other of stores" },
+    body: { message: "stores has no artifact other" },
   });
 });
 

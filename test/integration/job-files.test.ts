@@ -221,7 +221,7 @@ test("jobs whose Runtimes have no store in common: the consumer fails before its
   expect(status?.jobs?.take).toMatchObject({
     phase: "Failed",
     reason: "ArtifactStoreMismatch",
-    message: expect.stringContaining("keep artifacts in different places: claim artifacts and claim other"),
+    message: expect.stringContaining("use different artifact stores: claim artifacts and claim other"),
   });
   const labelSelector = `${labels.workflowRunUID}=${made.metadata.uid}`;
   expect((await cluster.client.of(runs).list({ namespace, labelSelector })).items).toHaveLength(1);

@@ -520,7 +520,7 @@ test("the list of WorkflowRuns tells at which gate they wait, and what they lack
   expect(out).toMatch(/^NAME +WORKFLOW +PHASE +REASON +GATE +LACKS +PROGRESS +AGE +MESSAGE +WAITS$/m);
   expect(out).toMatch(/^at-gate +Running +ask +0\/1 +\S+ *$/m);
   expect(out).toMatch(
-    /^lacking +Running +WorkspaceCapacity +0\/1 .*job a waits for a place for its files: there is no Runtime nowhere$/m,
+    /^lacking +Running +WorkspaceCapacity +0\/1 .*job a is waiting for a workspace: there is no Runtime nowhere$/m,
   );
   for (const name of ["at-gate", "lacking"]) await krt("workflow", "stop", name);
   expect((await krt("workflow", "list")).out).toMatch(/^lacking +Failed +Stopped +1\/1 /m);

@@ -95,7 +95,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       status: {
         reason: "Forbidden",
         message:
-          'admission webhook "run-in-workspace.kruntimes.io" denied the request: runs.kruntimes.io "a" is forbidden: user "ann" may not use PersistentWorkspace reports in namespace team; it takes the verb "use" on persistentworkspaces/use',
+          'admission webhook "run-in-workspace.kruntimes.io" denied the request: runs.kruntimes.io "a" is forbidden: user "ann" may not use PersistentWorkspace reports in namespace team; this requires the verb "use" on persistentworkspaces/use',
         details: causes({ WorkspaceForbidden: "team/reports" }),
       },
     },
@@ -152,7 +152,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
     args: ["logs", "hello"],
     answer: {
       code: 410,
-      status: { reason: "Expired", message: "the log of Pod bash-1 does not go back to the cursor any more" },
+      status: { reason: "Expired", message: "the log of Pod bash-1 no longer contains the cursor's position" },
     },
     code: 5,
     want: "krt: the node has already deleted the next part of the log of Run hello\n     To see the remaining log and the number of missing records, run `krt logs hello -n team`.\n",

@@ -73,7 +73,7 @@ test("a program that leaves another one in the background reads in its log that 
   await cluster.create(runs, bashRun("server", "sleep 600 & echo started"));
   await cluster.finished("server");
   expect(await logs.getLogs(namespace, "server").do().raw()).toMatch(
-    /started[\s\S]*1 process that the program left behind was killed: what a program starts in the background ends with it/,
+    /started[\s\S]*1 process that the program left behind was killed: background processes are stopped when the program exits/,
   );
 });
 
@@ -134,7 +134,7 @@ test("attempts of a Run follow each other, also when its Pod is lost between the
   // The first Pod's log went with it, and the log says so.
   const later = (await logs.getLogs(namespace, "lost").do().snapshot()).items;
   expect(later.map(({ stream, message }) => `${stream}: ${message}`)).toEqual([
-    `system: the log of attempt 1 is gone with Pod ${pod?.metadata.name}`,
+    `system: the log of attempt 1 was deleted with Pod ${pod?.metadata.name}`,
     "stdout: attempt 2",
   ]);
 

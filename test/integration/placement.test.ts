@@ -61,7 +61,7 @@ const states: Record<string, State> = {
   "a workspace that is Lost": {
     arrange: async (pod) => world.setWorkspace(await world.boundWorkspace("ws", pod), { ...bound(pod), phase: "Lost" }),
     reason: "WorkspaceLost",
-    message: /^Pod p1 that held workspace ws is gone, and its files with it$/,
+    message: /^the files in workspace ws were lost because Pod p1 no longer exists$/,
   },
   "a workspace that is Released": {
     arrange: async (pod) =>
@@ -82,7 +82,7 @@ const states: Record<string, State> = {
   "a workspace of another Runtime": {
     arrange: () => bare("ws", "python"),
     reason: "WorkspaceRuntimeMismatch",
-    message: /^workspace ws belongs to Runtime python, but the Run names Runtime bash$/,
+    message: /^workspace ws belongs to Runtime python, but the Run specifies Runtime bash$/,
   },
   "a workspace on a Pod of that name with another UID": {
     arrange: async (pod) => {
@@ -206,7 +206,7 @@ test("required affinity that nobody satisfies: the Run waits, and goes on when s
   expect(await world.status("second")).toMatchObject({
     phase: "Pending",
     reason: "AffinityNotSatisfied",
-    message: expect.stringContaining("(3 Pods: 3 without a Run that the required affinity names)"),
+    message: expect.stringContaining("(3 Pods: 3 without a Run that matches the required affinity)"),
   });
   await world.run("y", {}, { team: "y" });
   await world.settle();

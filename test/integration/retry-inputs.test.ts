@@ -29,7 +29,7 @@ test("krt workflow retry --set: only what is new in the matrix runs, and what us
   const retried = await krt("retry", "regions", ...wider, "--set", 'regions=["north","east"]');
   expect(retried).toMatchObject({
     code: 0,
-    out: expect.stringContaining("goes on: 2 jobs run again, and deploy.1 left the matrix"),
+    out: expect.stringContaining("was restarted: 2 jobs will run again; no longer in the matrix: deploy.1"),
     err: "",
   });
   const after = await cluster.until(workflowRuns, "regions", ({ status }) => status?.phase === "Succeeded");

@@ -41,7 +41,7 @@ test.each([
   await world.run("a", spec);
   await world.elapse(60_000);
   expect(await world.status("a")).toMatchObject({ phase: "Pending", reason: "NoReadyPods" });
-  expect((await world.status("a")).message).toContain("from before the Runtime listed Secret db");
+  expect((await world.status("a")).message).toContain("created before the Runtime listed Secret db");
   await newPod();
   await world.settle();
   expect(await world.status("a")).toMatchObject({ phase: "Scheduled", assignedPod: "new", assignmentEpoch: 1 });

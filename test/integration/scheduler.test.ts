@@ -225,7 +225,7 @@ test("what can never be given fails with the field, and termination before place
   expect(await world.status("half")).toMatchObject({
     phase: "Failed",
     reason: "InvalidResources",
-    message: 'spec.resources.requests.runs is "500m"; write whole numbers of 0 or more',
+    message: 'spec.resources.requests.runs is "500m"; use non-negative integers',
   });
   expect(await world.status("stopped")).toMatchObject({
     phase: "Cancelled",

@@ -70,7 +70,7 @@ const graphs: Record<string, Case> = {
   },
   "ids that names of objects cannot tell apart": {
     spec: `{jobs: {a_b: {${plain}}, A-b: {${plain}}}}`,
-    want: [["spec.jobs.A-b", /cannot be told apart/]],
+    want: [["spec.jobs.A-b", /conflict, because both become/]],
   },
   "an output of a job that is no need": {
     spec: `{jobs: {a: {outputs: {o: x}, ${plain}}, b: {${job("steps: [{name: s, run: 'echo ${{ needs.a.outputs.o }}'}]")}}}}`,
@@ -85,7 +85,7 @@ const graphs: Record<string, Case> = {
 const artifacts: Record<string, Case> = {
   "a job that is no direct need": {
     spec: taking("from: jobs.far.artifacts.x, path: x"),
-    want: [[`${at}[0].from`, /job "far" is not a direct need of "take"/]],
+    want: [[`${at}[0].from`, /job "take" does not list job "far" in needs/]],
   },
   "a job that is not there": {
     spec: taking("from: jobs.nobody.artifacts.x, path: x"),
@@ -93,19 +93,19 @@ const artifacts: Record<string, Case> = {
   },
   "the job itself": {
     spec: taking("from: jobs.take.artifacts.x, path: x"),
-    want: [[`${at}[0].from`, /takes an artifact of itself/]],
+    want: [[`${at}[0].from`, /cannot download its own artifact/]],
   },
   "a job that is a Workflow": {
     spec: taking("from: jobs.call.artifacts.x, path: x"),
-    want: [[`${at}[0].from`, /has no steps of its own/]],
+    want: [[`${at}[0].from`, /calls a Workflow, so it has no artifacts/]],
   },
   "a name that is a path": {
     spec: taking("from: jobs.make.artifacts.a/b, path: x"),
-    want: [[`${at}[0].from`, /has a slash/]],
+    want: [[`${at}[0].from`, /contains a slash/]],
   },
   "two at one place": {
     spec: taking("from: jobs.make.artifacts.x, path: in", "from: jobs.make.artifacts.other, path: in/other"),
-    want: [[`${at}[1].path`, /are in each other's way/]],
+    want: [[`${at}[1].path`, /overlaps with the path/]],
   },
   "a place that is reserved": {
     spec: taking("from: jobs.make.artifacts.x, path: .kruntimes/x"),
@@ -118,8 +118,8 @@ const artifacts: Record<string, Case> = {
       "from: jobs.take.artifacts.x, path: z",
     ),
     want: [
-      [`${at}[0].from`, /not a direct need/],
-      [`${at}[2].from`, /of itself/],
+      [`${at}[0].from`, /does not list job .* in needs/],
+      [`${at}[2].from`, /its own artifact/],
     ],
   },
 };
@@ -127,7 +127,7 @@ const artifacts: Record<string, Case> = {
 const references: Record<string, Case> = {
   "an Action without an input that it needs": {
     spec: `{jobs: {a: {${job("steps: [{name: s, uses: lint}]")}}}}`,
-    want: [["spec.jobs.a.steps[0].with.level", /Action "lint" must get input "level"/]],
+    want: [["spec.jobs.a.steps[0].with.level", /Action "lint" requires input "level"/]],
   },
   "an Action with an input that it has not": {
     spec: `{jobs: {a: {${job("steps: [{name: s, uses: lint, with: {level: 1, more: 2}}]")}}}}`,
@@ -139,11 +139,11 @@ const references: Record<string, Case> = {
   },
   "a Workflow without an input that it needs": {
     spec: "{jobs: {a: {uses: release}}}",
-    want: [["spec.jobs.a.with.version", /Workflow "release" must get input "version"/]],
+    want: [["spec.jobs.a.with.version", /Workflow "release" requires input "version"/]],
   },
   "Workflows that use each other in a circle": {
     spec: "{jobs: {a: {uses: ring}}}",
-    want: [["spec.jobs.a.uses", /in a circle: ring -> ring/]],
+    want: [["spec.jobs.a.uses", /in a cycle: ring -> ring/]],
   },
   "Workflows that use each other too deep": {
     spec: "{jobs: {a: {uses: d1}}}",

@@ -57,7 +57,7 @@ test.each([
   { run: "echo ${{ secrets.TOKEN || 'none' }}" },
   { run: "echo ${{ secrets[run.name] }}" },
 ])("%j is refused", async (step) => {
-  await expect(stepOf(step)).rejects.toThrow("handed over whole");
+  await expect(stepOf(step)).rejects.toThrow("Pass the secret unchanged");
 });
 
 test("a later step shows neither a secret that it finds in a file, nor what ::add-mask:: has named", async () => {

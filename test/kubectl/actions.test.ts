@@ -54,12 +54,12 @@ test("create and wait: every verb is answered, and the run is what was asked for
   const phase = () => kubectl(["get", "wfr/ci", "-o", "jsonpath={.status.phase} {.status.reason}"]);
   expect((await ask("ci", "action: Suspend")).said).toBe("Succeeded ActionApplied: WorkflowRun ci is suspended");
   expect(await phase()).toBe("Suspended ");
-  expect((await ask("ci", "action: Resume")).said).toBe("Succeeded ActionApplied: WorkflowRun ci goes on");
+  expect((await ask("ci", "action: Resume")).said).toBe("Succeeded ActionApplied: WorkflowRun ci was resumed");
   expect(await phase()).toBe("Running ");
   expect((await ask("ci", "action: Stop\n  stop: {message: wrong branch}")).said).toContain("is stopped");
   await kubectl("wait wfr/ci --for=condition=Finished --timeout=20s");
   expect(await phase()).toBe("Failed Stopped");
-  expect((await ask("ci", "action: Retry")).said).toContain("WorkflowRun ci goes on: 1 job runs again");
+  expect((await ask("ci", "action: Retry")).said).toContain("WorkflowRun ci was restarted: 1 job will run again");
   expect(await phase()).toBe("Running ");
   expect((await ask("ci", "action: Terminate")).said).toContain("is terminated");
   await kubectl("wait wfr/ci --for=condition=Finished --timeout=20s");
@@ -73,7 +73,9 @@ test("a gate is answered with values, and its other steps read them", async () =
   await begin("gate", gated, "Suspended");
   const selector = "nodeFieldSelector: name=a/approve";
   const without = await ask("gate", `action: Resume\n  resume: {${selector}}`);
-  expect(without.said).toContain('Failed InvalidOutputParameters: gate a/approve needs the output "who"');
+  expect(without.said).toContain(
+    'Failed InvalidOutputParameters: gate a/approve requires a value for the output "who"',
+  );
   const opened = await ask("gate", `action: Resume\n  resume: {${selector}, outputParameters: {who: alice}}`);
   expect(opened.said).toContain("Succeeded ActionApplied: resumed a/approve");
   await kubectl("wait wfr/gate --for=condition=Succeeded --timeout=20s");
@@ -162,6 +164,6 @@ test("what was asked for cannot be changed, and can be taken away", async () => 
 test("an action of no known value is created, since others may know it, and answered", async () => {
   await begin("skipped", sleeping, "Running");
   expect((await ask("skipped", "action: Skip")).said).toBe(
-    "Failed UnsupportedAction: this controller does not know the action Skip",
+    "Failed UnsupportedAction: this controller does not support the action Skip",
   );
 });

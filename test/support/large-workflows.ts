@@ -65,7 +65,7 @@ export function seenOf(
     workspaces: found(workspaces),
     children: new Map(),
     waitingBelow: () => [],
-    inbox: { pending: [], told: [] },
+    inbox: { pending: [], reported: [] },
     honoursDeprecated: true,
     runtimeOf: () => runtime,
     refused: new Map(),

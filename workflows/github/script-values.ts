@@ -4,7 +4,7 @@
  */
 import { secretNamedBy } from "../expressions/secrets.ts";
 import { type Span, splitTemplate } from "../expressions/template.ts";
-import { LostTrack, type Placement } from "../script/placement.ts";
+import { type Placement, ScriptParseError } from "../script/placement.ts";
 import { placeInShell } from "../script/shell.ts";
 import { asCommand } from "../script/shell-command.ts";
 import { inQuotedDocument } from "../script/shell-documents.ts";
@@ -51,7 +51,7 @@ function placedIn(text: string, problem: Problem): readonly Placed[] {
   const split = splitTemplate(text);
   if (!split.ok || split.spans.length === 0) return [];
   const placements = placeInShell(text, split.spans, "bash");
-  if (!(placements instanceof LostTrack))
+  if (!(placements instanceof ScriptParseError))
     return split.spans.map((span, index) => {
       const placement = placements[index] as Placement;
       // In single quotes a variable would stay its name.

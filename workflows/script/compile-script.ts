@@ -7,7 +7,7 @@ import type { FieldError } from "../field-error.ts";
 import type { Shell } from "../plan.ts";
 import type { Language } from "./language.ts";
 import { placeInNode } from "./node.ts";
-import { LostTrack, type Placement, type Placer, type Refusal } from "./placement.ts";
+import { type Placement, type Placer, type Refusal, ScriptParseError } from "./placement.ts";
 import { placeInPython } from "./python.ts";
 import { placeInShell } from "./shell.ts";
 import { places } from "./shell-places.ts";
@@ -94,7 +94,7 @@ function replace(template: Template, language: Language, path: string, taken: It
   if (language === "other")
     return { ok: false as const, errors: [located(path, text, expressions[0]?.start ?? 0, unknown)] };
   const placements = placers[language](text, expressions);
-  if (placements instanceof LostTrack) {
+  if (placements instanceof ScriptParseError) {
     return { ok: false as const, errors: [located(path, text, placements.offset, placements)] };
   }
   const errors = expressions.flatMap((expression, index) => {
@@ -119,7 +119,7 @@ function misplacedWords(expression: Expression, placement: Placement | undefined
 export function unquotedValues({ text, expressions }: Template, language: Language | undefined): readonly Expression[] {
   if (expressions.length === 0 || (language !== "bash" && language !== "sh")) return [];
   const found = placers[language](text, expressions);
-  if (found instanceof LostTrack) return [];
+  if (found instanceof ScriptParseError) return [];
   return expressions.filter((expression, index) => found[index] === places.unquoted && !isWords(expression));
 }
 

@@ -1,5 +1,5 @@
 import type { Span } from "../expressions/template.ts";
-import { Cursor, LostTrack, type Placement, placed, type Refusal } from "./placement.ts";
+import { Cursor, type Placement, placed, type Refusal, ScriptParseError } from "./placement.ts";
 
 const inCode: Placement = { write: (name) => `process.env["${name}"]` };
 const inTemplate: Placement = { write: (name) => `\${process.env["${name}"]}` };
@@ -27,7 +27,7 @@ const beforeRegExp = new Set(
  * Substitutes expressions in JavaScript. In code, the value becomes the string `process.env[...]`. In a template
  * literal, it is interpolated. Expressions in quoted strings and regular expressions are rejected.
  */
-export function placeInNode(text: string, spans: readonly Span[]): readonly Placement[] | LostTrack {
+export function placeInNode(text: string, spans: readonly Span[]): readonly Placement[] | ScriptParseError {
   const reader = new NodeReader(text, spans);
   return placed(reader, () => reader.readCode());
 }
@@ -41,7 +41,7 @@ class NodeReader extends Cursor {
     for (let depth = 0; ; ) {
       if (this.done) {
         if (opened === undefined) return;
-        throw new LostTrack(opened, "this brace is not closed", "Fix the syntax at this position.");
+        throw new ScriptParseError(opened, "this brace is not closed", "Fix the syntax at this position.");
       }
       if (opened !== undefined && this.char === "}" && depth === 0) {
         this.at++;
@@ -82,7 +82,7 @@ class NodeReader extends Cursor {
     const start = this.at++;
     while (this.char !== quote) {
       if (this.done || this.char === "\n") {
-        throw new LostTrack(start, "this string is not closed", "Fix the syntax at this position.");
+        throw new ScriptParseError(start, "this string is not closed", "Fix the syntax at this position.");
       }
       if (this.spanAt()) this.place(inString);
       else if (this.char === "\\" && !this.spanAt(this.at + 1)) this.at += 2;
@@ -95,7 +95,8 @@ class NodeReader extends Cursor {
   #readTemplate(): void {
     const start = this.at++;
     while (this.char !== "`") {
-      if (this.done) throw new LostTrack(start, "this template is not closed", "Fix the syntax at this position.");
+      if (this.done)
+        throw new ScriptParseError(start, "this template is not closed", "Fix the syntax at this position.");
       if (this.spanAt()) this.place(inTemplate);
       else if (this.char === "\\") {
         if (this.spanAt(this.at + 1)) {
@@ -122,7 +123,7 @@ class NodeReader extends Cursor {
     const start = this.at++;
     for (let inClass = false; inClass || this.char !== "/"; ) {
       if (this.done || this.char === "\n") {
-        throw new LostTrack(start, "this regular expression is not closed", "Fix the syntax at this position.");
+        throw new ScriptParseError(start, "this regular expression is not closed", "Fix the syntax at this position.");
       }
       if (this.spanAt()) {
         this.place(inRegExp);

@@ -12,8 +12,8 @@ export interface Refusal {
  * The script cannot be parsed, so the quoting of its expressions is unknown. A reader throws this error, and its placer
  * returns it.
  */
-export class LostTrack extends Error {
-  override readonly name = "LostTrack";
+export class ScriptParseError extends Error {
+  override readonly name = "ScriptParseError";
   readonly offset: number;
   readonly advice: string;
 
@@ -25,7 +25,7 @@ export class LostTrack extends Error {
 }
 
 /** Reads a script of one language and answers for each expression, in order, or that it cannot follow the script. */
-export type Placer = (text: string, spans: readonly Span[]) => readonly Placement[] | LostTrack;
+export type Placer = (text: string, spans: readonly Span[]) => readonly Placement[] | ScriptParseError;
 
 /** Walks through a string that contains expressions. The reader for each language builds on this class. */
 export class Cursor {
@@ -75,7 +75,7 @@ export class Cursor {
   place(placement: Placement): void {
     const span = this.#spans[this.placements.length];
     if (span?.start !== this.at)
-      throw new LostTrack(
+      throw new ScriptParseError(
         this.at,
         "internal error: the script parser skipped an expression",
         "Report this script as a bug.",
@@ -95,18 +95,19 @@ export class Cursor {
 }
 
 /** Runs a reader and turns the loss of its way into an answer. */
-export function placed(cursor: Cursor, read: () => void): readonly Placement[] | LostTrack {
+export function placed(cursor: Cursor, read: () => void): readonly Placement[] | ScriptParseError {
   try {
     read();
     if (cursor.complete) return cursor.placements;
-    return new LostTrack(
+    return new ScriptParseError(
       cursor.at,
       "cannot determine how to quote an expression at this position",
       "Move the expression elsewhere in the script.",
     );
   } catch (error) {
-    if (error instanceof LostTrack) return error;
-    if (error instanceof RangeError) return new LostTrack(0, "the script is nested too deeply", "Split the script.");
+    if (error instanceof ScriptParseError) return error;
+    if (error instanceof RangeError)
+      return new ScriptParseError(0, "the script is nested too deeply", "Split the script.");
     throw error;
   }
 }

@@ -1,5 +1,5 @@
 import type { Span } from "../expressions/template.ts";
-import { Cursor, LostTrack, type Placement, placed, type Refusal } from "./placement.ts";
+import { Cursor, type Placement, placed, type Refusal, ScriptParseError } from "./placement.ts";
 
 /** Valid wherever Python takes a value; needs no import. */
 const inCode: Placement = { write: (name) => `__import__("os").environ["${name}"]` };
@@ -19,7 +19,7 @@ const stringStart = /[rRbBuUfFtT]{0,2}("""|'''|"|')/y;
  * Substitutes expressions in Python. In code, the value becomes the string `os.environ[...]`. Expressions in strings
  * are rejected. This includes f-strings, whose text and code parts would need different forms of the value.
  */
-export function placeInPython(text: string, spans: readonly Span[]): readonly Placement[] | LostTrack {
+export function placeInPython(text: string, spans: readonly Span[]): readonly Placement[] | ScriptParseError {
   const reader = new PythonReader(text, spans);
   return placed(reader, () => reader.readCode());
 }
@@ -54,7 +54,7 @@ class PythonReader extends Cursor {
     this.at += whole.length;
     while (!this.startsWith(quote)) {
       if (this.done || (quote.length === 1 && this.char === "\n")) {
-        throw new LostTrack(start, "this string is not closed", "Fix the syntax at this position.");
+        throw new ScriptParseError(start, "this string is not closed", "Fix the syntax at this position.");
       }
       if (this.spanAt()) this.place(inString);
       else if (this.char === "\\" && !this.spanAt(this.at + 1)) this.at += 2;
@@ -69,7 +69,7 @@ class PythonReader extends Cursor {
   #readField(start: number): void {
     this.at++;
     for (let depth = 1; depth > 0; ) {
-      if (this.done) throw new LostTrack(start, "this string is not closed", "Fix the syntax at this position.");
+      if (this.done) throw new ScriptParseError(start, "this string is not closed", "Fix the syntax at this position.");
       if (this.char === "{") depth++;
       else if (this.char === "}") depth--;
       if (/[{}]/.test(this.char) && !this.spanAt()) this.at++;

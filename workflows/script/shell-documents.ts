@@ -1,4 +1,4 @@
-import { LostTrack, type Placement } from "./placement.ts";
+import { type Placement, ScriptParseError } from "./placement.ts";
 import type { ShellCommand } from "./shell-command.ts";
 import { places, refusals } from "./shell-places.ts";
 import { ignoring, ShellWords } from "./shell-words.ts";
@@ -35,7 +35,7 @@ export abstract class ShellDocuments extends ShellWords {
     const start = this.at;
     let delimiter = "";
     while (!this.done && !/[\s;&|<>()]/.test(this.char)) {
-      if (this.spanAt()) throw new LostTrack(this.at, refusals.delimiter.message, refusals.delimiter.advice);
+      if (this.spanAt()) throw new ScriptParseError(this.at, refusals.delimiter.message, refusals.delimiter.advice);
       if (this.char === "'" || this.char === '"') delimiter += this.readQuotedDelimiter(this.char);
       else {
         if (this.char === "\\") this.at++;
@@ -49,7 +49,7 @@ export abstract class ShellDocuments extends ShellWords {
   private readQuotedDelimiter(quote: string): string {
     const start = ++this.at;
     while (!this.done && this.char !== quote) {
-      if (this.spanAt()) throw new LostTrack(this.at, refusals.delimiter.message, refusals.delimiter.advice);
+      if (this.spanAt()) throw new ScriptParseError(this.at, refusals.delimiter.message, refusals.delimiter.advice);
       this.at++;
     }
     return this.text.slice(start, this.at++);

@@ -1,5 +1,5 @@
 import type { Span } from "../expressions/template.ts";
-import { Cursor, LostTrack, type Refusal } from "./placement.ts";
+import { Cursor, type Refusal, ScriptParseError } from "./placement.ts";
 import { filled } from "./shell-command.ts";
 import { places, refusals } from "./shell-places.ts";
 
@@ -109,7 +109,7 @@ export abstract class ShellWords extends Cursor {
     const start = this.at;
     if (this.dialect === "sh") {
       const advice = "Use printf, or run the script with bash.";
-      throw new LostTrack(start, "$'...' means different things in different shells", advice);
+      throw new ScriptParseError(start, "$'...' means different things in different shells", advice);
     }
     this.at += 2;
     sink.grow("", true);
@@ -167,7 +167,7 @@ export abstract class ShellWords extends Cursor {
         return;
       } else if (this.char === ")") {
         const advice = "If you meant a subshell, put a space between the two parentheses.";
-        throw new LostTrack(start, `${opening} is ambiguous: it can start arithmetic or a subshell`, advice);
+        throw new ScriptParseError(start, `${opening} is ambiguous: it can start arithmetic or a subshell`, advice);
       } else this.readPiece(ignoring(refusals.arithmetic));
     }
   }
@@ -215,7 +215,7 @@ export abstract class ShellWords extends Cursor {
 
   protected lost(message: string, offset = this.at): never {
     const advice = "Fix the syntax at this position. A script that contains expressions must be parsable.";
-    throw new LostTrack(offset, message, advice);
+    throw new ScriptParseError(offset, message, advice);
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Span } from "../expressions/template.ts";
-import { type LostTrack, type Placement, placed } from "./placement.ts";
+import { type Placement, placed, type ScriptParseError } from "./placement.ts";
 import { ShellReader } from "./shell-reader.ts";
 
 /**
@@ -22,7 +22,7 @@ export function placeInShell(
   text: string,
   spans: readonly Span[],
   dialect: "bash" | "sh",
-): readonly Placement[] | LostTrack {
+): readonly Placement[] | ScriptParseError {
   const reader = new ShellReader(text, spans, dialect);
   return placed(reader, () => reader.readScript());
 }

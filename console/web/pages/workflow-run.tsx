@@ -158,7 +158,7 @@ function JobPanel({ namespace, name, id, job, steps, chosen }: JobProps) {
         )}
         {job?.workflowRunName !== undefined && (
           <p>
-            It is <a href={runPath(namespace, job.workflowRunName)}>{job.workflowRunName}</a>, a run of its own.
+            This job runs as the WorkflowRun <a href={runPath(namespace, job.workflowRunName)}>{job.workflowRunName}</a>.
           </p>
         )}
         <ol>

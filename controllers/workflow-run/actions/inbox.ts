@@ -12,7 +12,7 @@ export interface Inbox {
   /** Actions to apply, in order: pending when they were read live, and not recorded. */
   readonly pending: readonly WorkflowAction[];
   /** UIDs of recorded actions that need no record any more. */
-  readonly told: readonly string[];
+  readonly reported: readonly string[];
 }
 
 /** The side of the workflow controller that deals with WorkflowAction objects. */
@@ -76,7 +76,7 @@ export function createActionInbox(deps: ControllerDeps, informers: Informers): A
         const live = await answering.find({ uid: metadata.uid, name: metadata.name }, namespace);
         if (live !== undefined && (live.status?.phase ?? "Pending") === "Pending") pending.push(live);
       }
-      return { pending, told: recorded.map(({ uid }) => uid).filter((uid) => done.has(uid)) };
+      return { pending, reported: recorded.map(({ uid }) => uid).filter((uid) => done.has(uid)) };
     },
     async reportResults(run, answers, { pending }) {
       const done = reportedFor(run);

@@ -51,7 +51,7 @@ function advanceAction(
       effects.push(...next.effects);
       artifacts.push(...next.artifacts);
       if (next.steps !== undefined) return { type: "STEPS", steps: next.steps };
-      const isEnding = own !== "goes on";
+      const isEnding = own !== "continues";
       return observeAction(
         {
           ...{ context: chain.context, budget: chain.budget, job, stepList, inner, plan, work, isEnding },
@@ -66,5 +66,5 @@ function advanceAction(
 
 /** What becomes of the steps of an Action. One that ran out of its own time ends as a whole. */
 function innerCourse(own: Course, { phase, reason }: StepStatus): Course {
-  return phase === "Stopping" && (own === "goes on" || reason === "Timeout") ? "ends" : own;
+  return phase === "Stopping" && (own === "continues" || reason === "Timeout") ? "ends" : own;
 }

@@ -75,7 +75,7 @@ export function hasTurn(chain: Chain, stepList: StepListContext, plan: StepPlan)
 export function stepCourse({ job, course }: Chain, stepList: StepListContext, plan: StepPlan): Course {
   if (course !== "cleans up" || plan.if?.asksStatus !== true) return course;
   const asked = asks(plan.if, () => outerValues(stepList), progressOfEnding(job));
-  return asked.ok && asked.holds ? "goes on" : course;
+  return asked.ok && asked.holds ? "continues" : course;
 }
 
 export type Refusal =

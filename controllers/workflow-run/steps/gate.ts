@@ -28,7 +28,7 @@ function advanceGate(
           : undefined;
       }
       if (step.phase !== "Suspended") return undefined;
-      return observeGate(`${context.job.id}/${plan.name}`, step, work, course !== "goes on", context.now);
+      return observeGate(`${context.job.id}/${plan.name}`, step, work, course !== "continues", context.now);
     },
   });
   return { status: settled.changed ? stepGateStatus(settled.snapshot) : old, effects: [], artifacts: [] };

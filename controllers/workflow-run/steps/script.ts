@@ -21,7 +21,7 @@ function advanceRun(chain: Chain, stepList: StepListContext, plan: StepPlan, old
     stepList,
     plan,
     stored: stored?.find(({ name }) => name === plan.name),
-    isEnding: stepCourse(chain, stepList, plan) !== "goes on",
+    isEnding: stepCourse(chain, stepList, plan) !== "continues",
     budget,
   };
   const settled = settle({

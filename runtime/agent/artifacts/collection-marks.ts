@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { podContainers } from "#api/pod-layout.ts";
 import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
-import { lastEnd } from "../attempts/last-end.ts";
+import { lastTermination } from "../attempts/last-end.ts";
 import type { AgentDeps, Collections } from "../deps.ts";
 
 const prefix = "kruntimes-collecting-";
@@ -34,7 +34,7 @@ export function collectionMarks(
     const marks = (await readdir(directory)).filter((name) => name.startsWith(prefix));
     if (marks.length === 0) return new Set();
     const times = await Promise.all(marks.map(async (name) => (await stat(join(directory, name))).mtimeMs));
-    const end = await lastEnd(deps, podContainers.agent, Math.max(...times));
+    const end = await lastTermination(deps, podContainers.agent, Math.max(...times));
     const isToBlame = end?.reason === "OOMKilled" || end?.exitCode === heapIsFull;
     for (const name of marks) await rm(join(directory, name), { force: true });
     return new Set(isToBlame ? marks : []);

@@ -23,7 +23,7 @@ import type { RunLog } from "#runtime/logs/run-log.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 import type { Attempt } from "./attempt.ts";
-import { lastEnd } from "./last-end.ts";
+import { lastTermination } from "./last-end.ts";
 import type { Prepared } from "./prepare.ts";
 
 const isUnavailable = (error: unknown) => error instanceof ExecutorUnavailableError;
@@ -173,7 +173,9 @@ export async function lossEvent(
   signal: AbortSignal,
 ): Promise<AttemptEvent> {
   const { oomGroup, largestBefore } = await callExecutor(deps, signal, () => deps.executor.health(signal));
-  const end = oomGroup ? await lastEnd(deps, podContainers.runtime, parseTime(run.status?.startTime) ?? 0) : undefined;
+  const end = oomGroup
+    ? await lastTermination(deps, podContainers.runtime, parseTime(run.status?.startTime) ?? 0)
+    : undefined;
   if (end?.reason !== "OOMKilled") return { type: "FAILED", reason: "AttemptLost", message };
   const what = "the kernel killed the Runtime container and all of its Runs (OOMKilled)";
   return largestBefore === run.metadata.uid

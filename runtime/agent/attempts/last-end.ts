@@ -10,7 +10,7 @@ const timeoutMs = 30_000;
  * Returns how a container of this Pod terminated, or undefined if the kubelet does not report it in time.
  * @param runningAt a time at which the container was running, in milliseconds since the epoch
  */
-export async function lastEnd(
+export async function lastTermination(
   { client, clock, logger, self }: Pick<AgentDeps, "client" | "clock" | "logger" | "self">,
   container: string,
   runningAt: number,

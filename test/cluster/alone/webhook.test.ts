@@ -160,7 +160,7 @@ test("a webhook that may not ask for rights refuses Runs in workspaces, and noth
     await set(rules.filter(({ resources }) => !resources.includes("subjectaccessreviews")));
     await expect
       .poll(inWorkspace, { timeout: 15_000, interval: 200 })
-      .toMatch(/^503 .*could not be found out whether the workspace may be used: .*subjectaccessreviews/);
+      .toMatch(/^503 .*could not check permission to use the workspace: .*subjectaccessreviews/);
     expect(await createdIn(namespace.name, "without")).toBe("201");
   } finally {
     await set(rules);

@@ -110,7 +110,7 @@ export const expressions = (
 function refused(errors: readonly { readonly message: string }[], text: string): string {
   const lines = text.split("\n");
   for (const { message } of errors) {
-    if (/^there are \d+ expressions, more than/.test(message)) continue;
+    if (/^there are \d+ expressions, but the limit is/.test(message)) continue;
     const [, line, column] = /^(\d+):(\d+): \S/.exec(message) ?? [];
     const at = lines[Number(line) - 1];
     assert(at !== undefined && Number(column) >= 1 && Number(column) <= at.length + 1, message);

@@ -6,4 +6,4 @@ templates:
       inputs: { name: { required: true } }
       jobs: { a: { runs-on: bash, steps: [{ name: one, run: "true" }] } }
 run: { workflowRef: { name: inputs-wrong } }
-refused: 'Workflow "inputs-wrong" must get input "name"'
+refused: 'Workflow "inputs-wrong" requires input "name"'

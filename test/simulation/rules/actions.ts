@@ -140,7 +140,7 @@ function effects({ status, metadata }: WorkflowRun, old: WorkflowRunStatus | und
     status.concurrency?.some(({ job, phase }) => job === undefined && phase === "Cancelling") ||
     // One that has ended in the same write has no place any more, and may say that its time was over.
     (hasEnded(status.phase) &&
-      [status, ...Object.values(status.jobs ?? {})].some(({ message }) => /took its place/.test(message ?? "")));
+      [status, ...Object.values(status.jobs ?? {})].some(({ message }) => /superseded by /.test(message ?? "")));
   const mayEndByItself = metadata.ownerReferences !== undefined || isSuperseded;
   if (
     shutdown !== undefined &&
