@@ -215,7 +215,7 @@ const workspaceReady = {
   type: "WorkspaceReady",
   status: "True",
   reason: "WorkspaceAvailable",
-  message: "the files of all running jobs are available",
+  message: "the workspaces of all running jobs are available",
 } as const satisfies ConditionState;
 
 /** Records that a job is waiting for its workspace. */

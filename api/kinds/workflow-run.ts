@@ -100,7 +100,7 @@ const nestedStep = {
   attempt: Type.Optional(Type.Integer({ description: "Attempt number of the step's Run, starting at 1.", minimum: 1 })),
   collision: Type.Optional(
     Type.Integer({
-      description: "Number of names that were tried for the step's Run and were already taken.",
+      description: "Number of name collisions that occurred when creating the step's Run.",
       minimum: 0,
       maximum: 100,
     }),
@@ -191,7 +191,7 @@ export const JobStatus = Type.Object({
   nextAttemptTime: Type.Optional(Time("Earliest time at which the next attempt can start.")),
   collision: Type.Optional(
     Type.Integer({
-      description: "Number of names that were tried for the job's workspace and were already taken.",
+      description: "Number of name collisions that occurred when creating the job's workspace.",
       minimum: 0,
       maximum: 100,
     }),
@@ -282,7 +282,7 @@ export const WorkflowRunStatus = Type.Object(
         maxProperties: 64,
       }),
     ),
-    shutdown: Type.Optional(Enum(["Stop", "Terminate"], { description: "How the run was asked to shut down." })),
+    shutdown: Type.Optional(Enum(["Stop", "Terminate"], { description: "The requested shutdown mode." })),
     observedSpecSuspend: Type.Optional(
       Type.Boolean({ description: "Value of `spec.suspend` that the controller last applied." }),
     ),

@@ -34,7 +34,7 @@ export function schedulerExposition(metrics: SchedulerMetrics): Metric[] {
     single(
       `${prefix}wakeups_total`,
       "counter",
-      "Number of times an event requeued a class of waiting Runs.",
+      "Number of times an event requeued a group of waiting Runs with the same scheduling requirements.",
       metrics.woken,
     ),
     by("state", `${prefix}runs`, "gauge", "Number of Runs, by scheduling state.", { pending, sleeping, active }),

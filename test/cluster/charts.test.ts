@@ -229,7 +229,7 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
   "a Secret for the webhook and none for the run-extension-api": {
     chart: "kruntimes",
     values: { webhook: given },
-    message: "runExtensionAPI.tls.existingSecret is missing",
+    message: "runExtensionAPI.tls.existingSecret is required",
   },
   "a Secret for the webhook and none for the console": {
     chart: "kruntimes",
