@@ -202,7 +202,7 @@ const workflow = {
   RunCompleted: ["All jobs completed successfully.", "No action is needed."],
   InProgress: ["The run has not finished yet.", "No action is needed."],
   WorkspaceCapacity: ["A job is waiting for its workspace to become available.", "Check the Runtime's Pods."],
-  WorkspaceAvailable: ["The files of all running jobs are available.", "No action is needed."],
+  WorkspaceAvailable: ["The workspaces of all running jobs are available.", "No action is needed."],
 } as const;
 
 const action = {

@@ -202,7 +202,7 @@ const workflowRun: KindEntry = {
     Succeeded: "True if the run succeeded, and False if it did not. Absent until the run finishes.",
     Finished: "The run has finished, with any outcome. Absent until then.",
     Suspended: "The run is suspended, so nothing new starts.",
-    WorkspaceReady: "The files of all running jobs are available.",
+    WorkspaceReady: "The workspaces of all running jobs are available.",
   },
   name: { maxLength: maxLabelLength, why: "the name is used as a label value on child objects" },
 };

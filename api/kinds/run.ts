@@ -223,7 +223,10 @@ export const RunSpec = Type.Object(
             }),
           ),
         },
-        { description: "Named resources that the Run reserves while it runs, such as `runs` or a number of licenses. They count against the Runtime's `spec.capacity`." },
+        {
+          description:
+            "Named resources that the Run reserves while it runs, such as `runs` or a number of licenses. They count against the Runtime's `spec.capacity`.",
+        },
       ),
     ),
     isolation: Type.Optional(

@@ -33,7 +33,7 @@ test("--set values are converted to the declared types, and defaults are left to
 test("all invalid inputs are reported together", () => {
   expect(saidBy(() => typedInputs(release, { versoin: "1", count: "many", level: "middle" }))).toEqual([
     "krt: invalid inputs for Workflow release",
-    '     versoin: Workflow release has no input "versoin". Its inputs: version, count, dry and level.',
+    '     versoin: Workflow release has no input "versoin". Available inputs: version, count, dry and level.',
     '     version: Workflow release requires input "version". Give it a value.',
     '     count: "many" is not a number. Use a number, for example 3 or 1.5.',
     '     level: "middle" is not one of the options. Choose one of low and high.',

@@ -56,7 +56,7 @@ const habits: Record<string, [snippets: Parameters<typeof lintWith>[0], messages
   ],
   "a secret in a text": [
     { step: "env: {TOKEN: 'Bearer ${{ secrets.TOKEN }}'}" },
-    /env\.TOKEN: unknown name "secrets"\. .*Secret/,
+    /env\.TOKEN: unknown name "secrets"\. Pass the secret unchanged/,
   ],
   "a variable of the repository": [{ step: "env: {A: '${{ vars.A }}'}" }, /env\.A: unknown name "vars"/],
   "the machine": [{ step: "env: {A: '${{ runner.os }}'}" }, /env\.A: unknown name "runner"/],

@@ -317,10 +317,10 @@ test("a message counts how many Pods each filter rejected, and why: full, draini
   await world.run("there", inWorkspace);
   await world.elapse(31_000);
   expect((await world.status("anywhere")).message).toBe(
-    "runs 1 does not fit on any Pod of Runtime bash (4 Pods: 1 draining, 2 full, 1 not ready)",
+    "the resource request (runs 1) does not fit on any Pod of Runtime bash (4 Pods: 1 draining, 2 full, 1 not ready)",
   );
   expect((await world.status("there")).message).toBe(
-    "runs 1 does not fit on Pod p1 of workspace ws (4 Pods: 1 full, 3 without the workspace)",
+    "the resource request (runs 1) does not fit on Pod p1 of workspace ws (4 Pods: 1 full, 3 without the workspace)",
   );
 });
 

@@ -105,7 +105,7 @@ test("no ready Pod is worth a word after 5 s, a full pool after 30 s, and neithe
   expect(await world.status("b")).toMatchObject({
     phase: "Pending",
     reason: "InsufficientCapacity",
-    message: "runs 1 does not fit on any Pod of Runtime bash (1 Pod: 1 full)",
+    message: "the resource request (runs 1) does not fit on any Pod of Runtime bash (1 Pod: 1 full)",
   });
   await world.elapse(300_000);
   expect(world.statusWrites()).toBe(4);
@@ -244,7 +244,8 @@ test("a request larger than any Pod waits and says at once that it is hopeless; 
   expect(await world.status("huge")).toMatchObject({
     phase: "Pending",
     reason: "InsufficientCapacity",
-    message: "runs 3 can never fit on any Pod of Runtime bash, which holds runs 2 (1 Pod: 1 too small)",
+    message:
+      "the resource request (runs 3) can never fit on any Pod of Runtime bash, whose capacity is runs 2 (1 Pod: 1 too small)",
   });
   expect(await world.status("small")).toMatchObject({ phase: "Scheduled" });
 });

@@ -226,7 +226,9 @@ describe("a worker for bash", () => {
   test("tells what went wrong, and takes the next call", async () => {
     const worker = await bash('handle() { read -r code; printf "code %s" "$code"; exit "$code"; }');
     await worker.ready();
-    expect(await failure(call(worker, "3\n"))).toMatchObject({ message: expect.stringContaining("exit code 3") });
+    expect(await failure(call(worker, "3\n"))).toMatchObject({
+      message: expect.stringContaining("exited with code 3"),
+    });
     expect(await call(worker, "0\n")).toMatchObject({ text: "code 0" });
     const missing = await bash("other() { :; }");
     expect(await failure(missing.ready())).toMatchObject({ message: expect.stringContaining("no function handle") });
@@ -261,7 +263,7 @@ test("bash: strict mode and variables of the file are the function's, and do not
   const worker = await loaded(bash(`${head}\nhandle() { (exit "$(cat)"); echo "$id$input$mark$file$function"; }`));
   expect(await failure(call(worker, "3"))).toMatchObject({
     reason: "HandlerFailed",
-    message: expect.stringContaining("exit code 3"),
+    message: expect.stringContaining("exited with code 3"),
   });
   expect((await call(worker, "0")).text).toBe("12345\n");
 });
