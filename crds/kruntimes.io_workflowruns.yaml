@@ -527,7 +527,7 @@ spec:
                   maxProperties: 64
                   x-kubernetes-preserve-unknown-fields: true
                 shutdown:
-                  description: How the run was asked to shut down.
+                  description: The requested shutdown mode.
                   type: string
                   enum:
                     - Stop
@@ -732,7 +732,7 @@ spec:
                         type: string
                         format: date-time
                       collision:
-                        description: Number of names that were tried for the job's workspace and were already taken.
+                        description: Number of name collisions that occurred when creating the job's workspace.
                         type: integer
                         minimum: 0
                         maximum: 100
@@ -966,7 +966,7 @@ spec:
                               type: integer
                               minimum: 1
                             collision:
-                              description: Number of names that were tried for the step's Run and were already taken.
+                              description: Number of name collisions that occurred when creating the step's Run.
                               type: integer
                               minimum: 0
                               maximum: 100
@@ -1045,7 +1045,7 @@ spec:
                                     type: integer
                                     minimum: 1
                                   collision:
-                                    description: Number of names that were tried for the step's Run and were already taken.
+                                    description: Number of name collisions that occurred when creating the step's Run.
                                     type: integer
                                     minimum: 0
                                     maximum: 100

@@ -141,7 +141,7 @@ function waits(world: World, { metadata, status }: WorkflowRun, id: string, job:
     .filter((workspace) => workspace.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid) === true)
     .filter((workspace) => workspace.metadata.labels?.[labels.job] === id)
     .some((workspace) => world.object(runtimes, workspace.spec.runtime) === undefined);
-  return isMissing && says.includes(`job ${id} waits`);
+  return isMissing && says.includes(`job ${id} is waiting for a workspace`);
 }
 
 const capacityOn = (pod: Pod): Amounts =>

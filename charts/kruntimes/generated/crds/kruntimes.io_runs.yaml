@@ -735,7 +735,7 @@ spec:
                                     enum:
                                       - kruntimes.io/runtime-pod
                 resources:
-                  description: Logical resources that the Run needs. They count against the Runtime's `spec.capacity`.
+                  description: Named resources that the Run reserves while it runs, such as `runs` or a number of licenses. They count against the Runtime's `spec.capacity`.
                   type: object
                   properties:
                     requests:
