@@ -158,7 +158,7 @@ function JobPanel({ namespace, name, id, job, steps, chosen }: JobProps) {
         )}
         {job?.workflowRunName !== undefined && (
           <p>
-            This job runs as the WorkflowRun <a href={runPath(namespace, job.workflowRunName)}>{job.workflowRunName}</a>.
+            This job is the WorkflowRun <a href={runPath(namespace, job.workflowRunName)}>{job.workflowRunName}</a>.
           </p>
         )}
         <ol>
