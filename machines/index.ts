@@ -18,6 +18,7 @@ import {
 } from "./persistent-workspace.ts";
 import { restoreRun, runMachine, runStatus } from "./run.ts";
 import { newSession, sessionMachine } from "./session.ts";
+import { newSessionOperation, sessionOperationMachine } from "./session-operation.ts";
 import { newStep, restoreStep, stepMachine, stepStatus } from "./step.ts";
 import { restoreStepAction, stepActionMachine, stepActionStatus } from "./step-action.ts";
 import { restoreStepGate, stepGateMachine, stepGateStatus } from "./step-gate.ts";
@@ -52,6 +53,7 @@ export const lifecycles: readonly Lifecycle[] = [
   },
   { name: "attempt", machine: attemptMachine, initial: newAttempt },
   { name: "session", machine: sessionMachine, initial: newSession },
+  { name: "session-operation", machine: sessionOperationMachine, initial: newSessionOperation },
   {
     name: "persistent-workspace",
     machine: persistentWorkspaceMachine,

@@ -7,25 +7,17 @@ export class Semaphore {
     this.#free = size;
   }
 
-  get hasFreeSlot(): boolean {
-    return this.#free > 0;
-  }
-
-  get queueLength(): number {
-    return this.#waiting.length;
-  }
-
   /**
    * Runs `work` when a slot is free. Rejects if the signal is aborted before then.
    * @param work receives `hold`, which keeps the slot until the given promise settles, even after `work` has finished
    */
   async run<T>(work: (hold: (promise: Promise<unknown>) => void) => Promise<T>, signal: AbortSignal): Promise<T> {
     signal.throwIfAborted();
-    if (!(await this.acquire(signal))) throw signal.reason;
+    if (!(await this.#acquire(signal))) throw signal.reason;
     let holders = 1;
     const release = () => {
       holders--;
-      if (holders === 0) this.release();
+      if (holders === 0) this.#release();
     };
     try {
       return await work((promise) => {
@@ -38,10 +30,10 @@ export class Semaphore {
   }
 
   /**
-   * Waits for a slot, which the caller must {@link release}.
+   * Waits for a slot, which the caller must release.
    * @returns false, without taking a slot, if the signal is aborted during the wait
    */
-  acquire(signal: AbortSignal): Promise<boolean> {
+  #acquire(signal: AbortSignal): Promise<boolean> {
     if (this.#free > 0) {
       this.#free--;
       return Promise.resolve(true);
@@ -61,7 +53,7 @@ export class Semaphore {
   }
 
   /** Passes a slot to the task that has waited longest, or frees the slot if no task is waiting. */
-  release(): void {
+  #release(): void {
     const next = this.#waiting.shift();
     if (next === undefined) this.#free++;
     else next();

@@ -10,6 +10,7 @@ import type { Oracle } from "./oracles/oracle.ts";
 import { persistentWorkspaceOracle } from "./oracles/persistent-workspace.ts";
 import { runOracle } from "./oracles/run.ts";
 import { sessionOracle } from "./oracles/session.ts";
+import { sessionOperationOracle } from "./oracles/session-operation.ts";
 import { stepGateOracle } from "./oracles/step-gate.ts";
 import { jobOracle, stepOracle, workflowRunOracle } from "./oracles/workflow.ts";
 import { workflowActionOracle } from "./oracles/workflow-action.ts";
@@ -23,6 +24,7 @@ import { persistentWorkspaceWalk } from "./samples/persistent-workspace.ts";
 import { runWalk } from "./samples/run.ts";
 import type { Walk } from "./samples/samples.ts";
 import { sessionWalk } from "./samples/session.ts";
+import { sessionOperationWalk } from "./samples/session-operation.ts";
 import { stepWalk } from "./samples/step.ts";
 import { stepActionWalk } from "./samples/step-action.ts";
 import { stepGateWalk } from "./samples/step-gate.ts";
@@ -105,6 +107,19 @@ const models: Readonly<Record<string, Model>> = {
       coveringPaths: 5,
       simplePaths: 2,
       arrangedPaths: 4,
+      arrangedRefusals: 0,
+    },
+  },
+  "session-operation": {
+    walk: sessionOperationWalk,
+    oracle: sessionOperationOracle,
+    minimums: {
+      states: 9,
+      transitions: 17,
+      refusals: 0,
+      coveringPaths: 20,
+      simplePaths: 10,
+      arrangedPaths: 20,
       arrangedRefusals: 0,
     },
   },

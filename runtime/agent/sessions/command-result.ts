@@ -2,6 +2,7 @@
 import { constants } from "node:os";
 import { errorMessage } from "#api/error-message.ts";
 import type { SessionFailure } from "#api/session-api.ts";
+import type { StopCause } from "#machines/session-operation.ts";
 import { AttemptOverError, type ExecutionExit, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 import type { OperationEvent } from "./operation.ts";
 
@@ -37,7 +38,7 @@ export function lastEventOf(exit: ExecutionExit, seq: number): OperationEvent {
 }
 
 /** The last event of a command that left the queue without running. */
-export function dequeuedEvent(cause: "cancelled" | "timed-out"): OperationEvent {
+export function dequeuedEvent(cause: StopCause): OperationEvent {
   if (cause === "cancelled") {
     return { type: "failed", seq: 1, reason: "Cancelled", message: "the command was cancelled before it started" };
   }

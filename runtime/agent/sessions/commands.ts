@@ -1,6 +1,7 @@
 import { errorMessage } from "#api/error-message.ts";
 import type { CommandOperation, TerminalSize } from "#api/session-api.ts";
-import { type Cancel, type Clock, sleep } from "#kube/ports.ts";
+import { type Clock, sleep } from "#kube/ports.ts";
+import type { StopCause } from "#machines/session-operation.ts";
 import {
   type ExecuteRequest,
   type ExecutionEvent,
@@ -9,8 +10,7 @@ import {
   type ExecutorClient,
   ExecutorUnavailableError,
 } from "#runtime/executor-client.ts";
-import { Semaphore } from "../semaphore.ts";
-import { dequeuedEvent, lastEventOf, startFailureOf } from "./command-result.ts";
+import { lastEventOf, startFailureOf } from "./command-result.ts";
 import type { Operation, OperationEvent } from "./operation.ts";
 import type { SessionPaths } from "./paths.ts";
 import { shellArguments } from "./shell.ts";
@@ -20,12 +20,6 @@ export interface CommandDeps {
   readonly executor: ExecutorClient;
   /** The base of every command's request. Its working directory is the session's directory. */
   readonly base: ExecuteRequest;
-  readonly parallelism: number;
-  readonly queueSize: number;
-  /** The default timeout of a command, in milliseconds. */
-  readonly timeoutMs: number;
-  /** The default timeout of a terminal, if it has one. */
-  readonly terminalTimeoutMs: number | undefined;
 }
 
 /** Bytes for a command's standard input, or a new size for its terminal. */
@@ -41,23 +35,17 @@ const retryMs = 50;
 /** An executor that does not answer for this long has lost its commands. */
 const executorTimeoutMs = 60_000;
 
-/** Queues the commands of one session, runs them in the executor, and enforces their timeouts. */
+/** Makes the calls to the executor for the commands of one session. */
 export class Commands {
   readonly #deps: CommandDeps;
   readonly #paths: SessionPaths;
   readonly #closed: AbortSignal;
-  readonly #slots: Semaphore;
 
   /** @param closed aborted when the session closes */
   constructor(deps: CommandDeps, paths: SessionPaths, closed: AbortSignal) {
     this.#deps = deps;
     this.#paths = paths;
     this.#closed = closed;
-    this.#slots = new Semaphore(deps.parallelism);
-  }
-
-  get isQueueFull(): boolean {
-    return !this.#slots.hasFreeSlot && this.#slots.queueLength >= this.#deps.queueSize;
   }
 
   /** The commands of this session that the executor still has from before a restart of the agent. */
@@ -68,32 +56,6 @@ export class Commands {
       const dot = operation.lastIndexOf(".");
       return [{ id: operation.slice(0, dot), digest: operation.slice(dot + 1) }];
     });
-  }
-
-  /** Runs a command to its end. An explicit timeout includes the time in the queue, and a default timeout does not. */
-  async run(operation: Operation, command: CommandOperation): Promise<void> {
-    const { timeoutMs, terminalTimeoutMs } = this.#deps;
-    const defaultMs = operation.terminal ? terminalTimeoutMs : timeoutMs;
-    const hasDefault = command.timeoutMs === undefined && !operation.background;
-    const clearTimeout = this.#stopAfter(operation, command.timeoutMs);
-    try {
-      if (operation.needsTurn && !(await this.#slots.acquire(AbortSignal.any([operation.stopped, this.#closed])))) {
-        if (!this.#closed.aborted) operation.add(dequeuedEvent(operation.stopped.reason));
-        return;
-      }
-      if (await this.#start(operation, command)) await this.#follow(operation, hasDefault ? defaultMs : undefined);
-      if (operation.needsTurn) this.#slots.release();
-    } finally {
-      clearTimeout();
-    }
-  }
-
-  /** Follows a command from {@link findExisting} to its end. */
-  async resume(operation: Operation): Promise<void> {
-    operation.state = "Running";
-    if (operation.needsTurn && !(await this.#slots.acquire(this.#closed))) return;
-    await this.#follow(operation, operation.background ? undefined : this.#deps.terminalTimeoutMs);
-    if (operation.needsTurn) this.#slots.release();
   }
 
   /** @returns how many bytes of input the command has received */
@@ -115,9 +77,13 @@ export class Commands {
     this.#deps.executor.forget(this.#id(operation)).catch(() => {}); // the end of the session forgets everything
   }
 
-  /** @returns whether the executor accepted the command */
-  async #start(operation: Operation, command: CommandOperation): Promise<boolean> {
-    operation.state = "Running";
+  /** If the executor cannot be reached, the end of the session kills the command. */
+  kill(operation: Operation, cause: StopCause): void {
+    this.#retry(() => this.#deps.executor.cancel(this.#id(operation), killGraceMs, cause)).catch(() => {});
+  }
+
+  /** Sends STARTED to the operation when the executor has accepted the command, or ends the operation with a failure. */
+  async execute(operation: Operation, command: CommandOperation): Promise<void> {
     const { base, executor } = this.#deps;
     const { directory, terminal, input } = command;
     try {
@@ -131,23 +97,16 @@ export class Commands {
         ...(terminal && { terminal }),
       };
       await this.#retry(() => executor.execute(request));
-      return true;
+      operation.send({ type: "STARTED" });
     } catch (error) {
       operation.add({ type: "failed", seq: 1, ...startFailureOf(error) });
-      return false;
     }
   }
 
   /** Passes the events of a running command to its operation until the command ends. */
-  async #follow(operation: Operation, timeoutMs: number | undefined): Promise<void> {
+  async watch(operation: Operation): Promise<void> {
     const { executor } = this.#deps;
-    const { stopped } = operation;
     const id = this.#id(operation);
-    // If this fails, the end of the session kills the command.
-    const kill = () => void this.#retry(() => executor.cancel(id, killGraceMs, stopped.reason)).catch(() => {});
-    if (stopped.aborted) kill();
-    else stopped.addEventListener("abort", kill, { once: true });
-    const clearTimeout = this.#stopAfter(operation, timeoutMs);
     let seen = operation.acknowledged;
     const onEvent = (event: ExecutionEvent) => {
       if (event.seq <= seen) return;
@@ -162,14 +121,7 @@ export class Commands {
       if (this.#closed.aborted) return;
       const message = errorMessage(error);
       operation.add({ type: "failed", seq: seen + 1, reason: "Lost", message });
-    } finally {
-      clearTimeout();
-      stopped.removeEventListener("abort", kill);
     }
-  }
-
-  #stopAfter(operation: Operation, ms: number | undefined): Cancel {
-    return ms === undefined ? () => {} : this.#deps.clock.after(ms, () => operation.stop("timed-out"));
   }
 
   #id({ id, digest }: Operation): ExecutionId & { readonly operation: string } {

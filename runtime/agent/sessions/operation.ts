@@ -1,7 +1,14 @@
 import type { OperationInfo, SessionFailure, SessionResult } from "#api/session-api.ts";
 import { unreadOutputToDiscard } from "#api/session-output.ts";
+import { step } from "#machines/lib/settle.ts";
+import {
+  newSessionOperation,
+  type SessionOperationEffect,
+  type SessionOperationEvent,
+  sessionOperationMachine,
+} from "#machines/session-operation.ts";
 
-/** What happened in an operation. Numbered from 1 without gaps. */
+/** An entry in an operation's event log. Entries are numbered from 1 without gaps. */
 export type OperationEvent = { readonly seq: number } & (
   | { readonly type: "started" }
   | { readonly type: "output"; readonly stream: "stdout" | "stderr"; readonly data: Uint8Array }
@@ -9,65 +16,78 @@ export type OperationEvent = { readonly seq: number } & (
   | { readonly type: "failed"; readonly reason: SessionFailure; readonly message: string }
 );
 
-/** One operation, and the events that its client has not acknowledged yet. */
+/** The properties of an operation that never change. */
+export type OperationIdentity = Pick<Operation, "id" | "digest" | "text" | "terminal" | "background" | "isCommand">;
+
+/** The callbacks through which an operation acts on its session. */
+export interface OperationHandlers {
+  readonly perform: (effect: SessionOperationEffect) => void;
+  /** Called when a client has acknowledged events of a running command. */
+  readonly onAcknowledged: () => void;
+}
+
+const accepted = newSessionOperation();
+
+/** One operation: its statechart, and the events that its client has not acknowledged yet. */
 export class Operation {
   readonly id: string;
-  /** Of its content: an id that comes again with another one is a mistake. */
+  /** A hash of the request. It detects an ID that is reused for a different request. */
   readonly digest: string;
   readonly text: string;
   readonly terminal: boolean;
   readonly background: boolean;
-  /** A program, whose input goes to the executor; otherwise files. */
+  /** True for a command, and false for a file operation. */
   readonly isCommand: boolean;
-  state: OperationInfo["state"] = "Waiting";
+  readonly #handlers: OperationHandlers;
   readonly #events: OperationEvent[] = [];
-  readonly #stop = new AbortController();
+  #snapshot = accepted;
   #acknowledged = 0;
   #readers = 0;
   #changed = Promise.withResolvers<void>();
-  readonly #onAcknowledged: (operation: Operation) => void;
 
-  constructor(
-    about: Pick<Operation, "id" | "digest" | "text" | "terminal" | "background" | "isCommand">,
-    onAcknowledged: (operation: Operation) => void,
-  ) {
-    this.id = about.id;
-    this.digest = about.digest;
-    this.text = about.text;
-    this.terminal = about.terminal;
-    this.background = about.background;
-    this.isCommand = about.isCommand;
-    this.#onAcknowledged = onAcknowledged;
+  constructor(identity: OperationIdentity, handlers: OperationHandlers) {
+    this.id = identity.id;
+    this.digest = identity.digest;
+    this.text = identity.text;
+    this.terminal = identity.terminal;
+    this.background = identity.background;
+    this.isCommand = identity.isCommand;
+    this.#handlers = handlers;
   }
 
-  /** Terminals and background commands run beside the queue. */
-  get needsTurn(): boolean {
-    return !this.terminal && !this.background;
+  /** Sends an event to the statechart, and performs the resulting effects. */
+  send(event: SessionOperationEvent): void {
+    const { snapshot, effects } = step(sessionOperationMachine, this.#snapshot, event);
+    this.#snapshot = snapshot;
+    for (const effect of effects) this.#handlers.perform(effect);
   }
 
-  /** Aborted by {@link stop}, with the cause as its reason. */
-  get stopped(): AbortSignal {
-    return this.#stop.signal;
+  /** The state that clients see. */
+  get state(): OperationInfo["state"] {
+    const { value } = this.#snapshot;
+    if (value === "Accepted" || value === "Queued") return "Waiting";
+    return value === "Done" || value === "Forgotten" ? "Done" : "Running";
   }
 
-  stop(cause: "cancelled" | "timed-out"): void {
-    this.#stop.abort(cause);
+  /** Only foreground commands count towards the session's parallelism. */
+  get needsSlot(): boolean {
+    return this.isCommand && !this.terminal && !this.background;
   }
 
-  /** The latest event that the client has. */
+  /** The number of the last event that the client has received. */
   get acknowledged(): number {
     return this.#acknowledged;
   }
 
-  /** The client has the end. */
-  get isTaken(): boolean {
+  /** Whether the client has received the result. */
+  get #isDelivered(): boolean {
     return this.state === "Done" && this.#events.length === 0;
   }
 
   add(event: OperationEvent): void {
     if (event.seq <= this.#acknowledged) return;
     this.#events.push(event);
-    if (event.type === "completed" || event.type === "failed") this.state = "Done";
+    if (event.type === "completed" || event.type === "failed") this.send({ type: "END" });
     this.#discardUnread();
     this.#wake();
   }
@@ -76,7 +96,8 @@ export class Operation {
     const last = this.#events.at(-1)?.seq ?? this.#acknowledged;
     this.#acknowledged = Math.max(this.#acknowledged, Math.min(seq, last));
     while ((this.#events[0]?.seq ?? Number.POSITIVE_INFINITY) <= this.#acknowledged) this.#events.shift();
-    this.#onAcknowledged(this);
+    if (this.#isDelivered) this.send({ type: "FORGET" });
+    else if (this.isCommand && this.state === "Running") this.#handlers.onAcknowledged();
     this.#wake();
   }
 
@@ -89,7 +110,7 @@ export class Operation {
     signal.throwIfAborted();
   }
 
-  /** The events after `seq`, to the last one or until the signal is aborted. */
+  /** Yields the events after `seq`, until the operation ends or the signal is aborted. */
   async *after(seq: number, signal: AbortSignal): AsyncGenerator<OperationEvent> {
     const wake = () => this.#wake();
     signal.addEventListener("abort", wake, { once: true });
@@ -101,7 +122,7 @@ export class Operation {
           last = next.seq;
           yield next;
           if (next.type === "completed" || next.type === "failed") return;
-        } else if (this.isTaken) return;
+        } else if (this.#isDelivered) return;
         else await this.#changed.promise;
       }
     } finally {

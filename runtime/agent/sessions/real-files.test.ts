@@ -51,7 +51,7 @@ async function perform(
   const id = `op-${count++}`;
   const operation = new Operation(
     { id, digest: "", text: "", terminal: false, background: false, isCommand: false },
-    () => {},
+    { perform: () => {}, onAcknowledged: () => {} },
   );
   const performing = operations.perform(operation, asked, never);
   void operations.upload(id)?.take(0, Buffer.from(input), true);

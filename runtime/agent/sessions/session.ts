@@ -1,41 +1,25 @@
-import { hash } from "node:crypto";
 import type { ApiStatus } from "#api/meta.ts";
 import {
   type ClientMessage,
   decodeMessage,
   encodeMessage,
   type ServerMessage,
-  type SessionFailure,
-  type SessionOperation,
   sessionCloseCodes,
 } from "#api/session-api.ts";
-import type { Files } from "#files/port.ts";
 import type { Logger } from "#kube/ports.ts";
 import { failure, type MessageSocket } from "#kube/transport.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
-import { checkMessage, checkOperation } from "./check-message.ts";
-import { type CommandDeps, Commands } from "./commands.ts";
-import { FileOperations } from "./file-operations.ts";
+import { checkMessage } from "./check-message.ts";
 import { maskMessage } from "./mask-message.ts";
-import { Operation } from "./operation.ts";
+import type { Operation } from "./operation.ts";
+import { Operations, type OperationsDeps } from "./operations.ts";
 
-export interface SessionDeps extends CommandDeps {
+export interface SessionDeps extends OperationsDeps {
   readonly logger: Logger;
-  readonly files: Files;
   /** Hides the values of Secrets in error messages. */
   readonly mask: TextMask;
-  /** Called whenever `busy` or `connected` changes. */
-  readonly changed: () => void;
 }
-
-/** Finished operations whose result no client has acknowledged. Beyond this number, the oldest is discarded. */
-const maxUnacknowledged = 64;
-/** Unfinished operations of all kinds. Each takes memory of the agent, which other Runs need as well. */
-const maxUnfinished = 256;
-/** Suffixes of a command's name at the executor. After a restart, the name is all that the agent knows about a command. */
-const terminalSuffix = "+tty";
-const backgroundSuffix = "+bg";
 
 /**
  * A session. The executor runs its commands, and the agent handles its files. The executor buffers a command's output until the
@@ -44,47 +28,35 @@ const backgroundSuffix = "+bg";
  */
 export class Session implements Service {
   readonly #deps: SessionDeps;
-  readonly #commands: Commands;
-  readonly #files: FileOperations;
-  readonly #operations = new Map<string, Operation>();
+  readonly #operations: Operations;
   readonly #clients = new Set<MessageSocket>();
   readonly #life = new AbortController();
-  #isRefusing = false;
 
   constructor(deps: SessionDeps) {
     this.#deps = deps;
-    this.#files = new FileOperations(deps, this.#life.signal);
-    this.#commands = new Commands(deps, this.#files.paths, this.#life.signal);
+    this.#operations = new Operations(deps, this.#life.signal);
   }
 
   /** Background commands may never end, so they do not delay a drain, and they prevent idling only while a client is connected. */
   get busy(): number {
-    const countsBackground = !this.#isRefusing && this.connected > 0;
-    return this.#unfinished.filter(({ background }) => countsBackground || !background).length;
-  }
-
-  get #unfinished(): Operation[] {
-    return [...this.#operations.values()].filter(({ state }) => state !== "Done");
+    const countsBackground = !this.#operations.isDraining && this.connected > 0;
+    return this.#operations.unfinished.filter(({ background }) => countsBackground || !background).length;
   }
 
   get connected(): number {
     return this.#clients.size;
   }
 
-  async open(): Promise<void> {
-    for (const { id, digest } of await this.#commands.findExisting()) {
-      const kind = { terminal: digest.endsWith(terminalSuffix), background: digest.includes(backgroundSuffix) };
-      const operation = this.#keep({ id, digest, text: "", isCommand: true, ...kind });
-      void this.#commands.resume(operation).then(this.#deps.changed);
-    }
+  open(): Promise<void> {
+    return this.#operations.resume();
   }
 
   refuse(): void {
-    this.#isRefusing = true;
+    this.#operations.drain();
   }
 
   close(reason: string): void {
-    this.#isRefusing = true;
+    this.#operations.drain();
     this.#life.abort(new Error(reason));
     for (const client of this.#clients) client.close(sessionCloseCodes.ended, reason);
   }
@@ -107,7 +79,7 @@ export class Session implements Service {
           socket.close(sessionCloseCodes.malformed, problem);
           return;
         }
-        await this.#take(message, data, socket, attached, left.signal);
+        await this.#onMessage(message, data, socket, attached, left.signal);
       }
     } catch (error) {
       if (error instanceof SyntaxError) socket.close(sessionCloseCodes.malformed, "a message does not begin with JSON");
@@ -120,7 +92,7 @@ export class Session implements Service {
     }
   }
 
-  async #take(
+  async #onMessage(
     message: ClientMessage,
     data: Buffer,
     socket: MessageSocket,
@@ -130,7 +102,7 @@ export class Session implements Service {
     const reply = (answer: ServerMessage, bytes?: Uint8Array) =>
       socket.send(encodeMessage(maskMessage(answer, this.#deps.mask), bytes));
     if (message.type === "list") {
-      const operations = [...this.#operations.values()].map(({ id, state, terminal, background, text }) => ({
+      const operations = this.#operations.all.map(({ id, state, terminal, background, text }) => ({
         id,
         state,
         terminal,
@@ -144,7 +116,7 @@ export class Session implements Service {
     switch (message.type) {
       case "send":
       case "attach": {
-        const operation = message.type === "send" ? this.#begin(id, message.operation) : known;
+        const operation = message.type === "send" ? this.#operations.begin(id, message.operation) : known;
         if (operation === undefined || "reason" in operation) {
           const why = operation ?? { reason: "NotFound" as const, message: `operation ${id} not found` };
           return reply({ type: "failed", id, seq: 0, ...why });
@@ -156,7 +128,7 @@ export class Session implements Service {
         const { after = 0 } = message;
         if (after > 0) operation.acknowledge(after);
         void this.#deliver(operation, after, reply, AbortSignal.any([reading.signal, left]))
-          .catch(() => {}) // the client is gone
+          .catch(() => {}) // the client has disconnected
           .then(() => attached.get(id) === reading && attached.delete(id));
         return;
       }
@@ -164,11 +136,11 @@ export class Session implements Service {
         known?.acknowledge(message.seq);
         return;
       case "cancel":
-        known?.stop("cancelled");
+        known?.send({ type: "STOP", cause: "cancelled" });
         return;
       case "input":
       case "resize":
-        // Not awaited: a program that reads nothing must not hold up the others. The client waits for `taken`.
+        // Not awaited: a program that reads nothing must not block other operations. The client waits for `taken`.
         if (known !== undefined) void this.#input(known, message, data, reply).catch(() => {});
         return;
       default:
@@ -198,74 +170,18 @@ export class Session implements Service {
     reply: (message: ServerMessage) => Promise<void>,
   ): Promise<void> {
     const { id } = operation;
-    const upload = this.#files.upload(id);
+    const upload = this.#operations.files.upload(id);
     if (upload !== undefined) {
       if (message.type !== "input") return;
       await reply({ type: "taken", id, offset: await upload.take(message.offset, data, message.end ?? false) });
       return;
     }
-    if (!operation.isCommand) return; // it is over, or takes none
+    if (!operation.isCommand) return; // the file operation has ended, or takes no input
     const input =
       message.type === "input"
         ? { data, offset: message.offset, end: message.end ?? false }
         : { data, offset: 0, terminal: { columns: message.columns, rows: message.rows } };
-    const offset = await this.#commands.input(operation, input);
+    const offset = await this.#operations.commands.input(operation, input);
     if (message.type === "input") await reply({ type: "taken", id, offset });
-  }
-
-  /** The operation of that id; begins it if it is new. */
-  #begin(id: string, asked: SessionOperation): Operation | { reason: SessionFailure; message: string } {
-    const { command } = asked;
-    const terminal = command?.terminal !== undefined;
-    const background = command?.background === true;
-    const suffix = (background ? backgroundSuffix : "") + (terminal ? terminalSuffix : "");
-    const digest = hash("sha256", JSON.stringify(asked), "base64url").slice(0, 12) + suffix;
-    const known = this.#operations.get(id);
-    if (known !== undefined) {
-      if (known.digest === digest) return known;
-      return {
-        reason: "Conflict",
-        message: `the id ${id} was already used for a different operation; use a new id for each operation`,
-      };
-    }
-    const problem = checkOperation(asked);
-    if (problem !== undefined) return { reason: "Invalid", message: problem };
-    if (this.#isRefusing)
-      return { reason: "Finalizing", message: "the session is closing and is not accepting new operations" };
-    if (this.#unfinished.length >= maxUnfinished) {
-      const message = `the session already has ${maxUnfinished} unfinished operations; try again when one has finished`;
-      return { reason: "QueueFull", message };
-    }
-    if (command !== undefined && !terminal && !background && this.#commands.isQueueFull) {
-      const message = `${this.#deps.queueSize} commands are already queued; try again when one has finished`;
-      return { reason: "QueueFull", message };
-    }
-    const text = (command?.shell ?? command?.argv?.join(" ") ?? Object.keys(asked)[0] ?? "").slice(0, 200);
-    const operation = this.#keep({ id, digest, text, terminal, background, isCommand: command !== undefined });
-    const work = command === undefined ? this.#doFiles(operation, asked) : this.#commands.run(operation, command);
-    void work.then(this.#deps.changed);
-    this.#deps.changed();
-    return operation;
-  }
-
-  #keep(about: ConstructorParameters<typeof Operation>[0]): Operation {
-    const operation = new Operation(about, (one) => {
-      if (one.isTaken) this.#forget(one);
-      else if (one.isCommand && one.state === "Running") this.#commands.acknowledge(one);
-    });
-    this.#operations.set(about.id, operation);
-    const finished = [...this.#operations.values()].filter(({ state }) => state === "Done");
-    if (finished.length > maxUnacknowledged && finished[0] !== undefined) this.#forget(finished[0]);
-    return operation;
-  }
-
-  #forget(operation: Operation): void {
-    this.#operations.delete(operation.id);
-    this.#commands.forget(operation);
-  }
-
-  #doFiles(operation: Operation, asked: SessionOperation): Promise<void> {
-    operation.state = "Running";
-    return this.#files.perform(operation, asked, operation.stopped);
   }
 }

@@ -7,6 +7,7 @@ import { jobWorkflowArrangements } from "./job-workflow.ts";
 import { persistentWorkspaceArrangements } from "./persistent-workspace.ts";
 import { runArrangements } from "./run.ts";
 import { sessionArrangements } from "./session.ts";
+import { sessionOperationArrangements } from "./session-operation.ts";
 import { stepArrangements } from "./step.ts";
 import { stepActionArrangements } from "./step-action.ts";
 import { stepGateArrangements } from "./step-gate.ts";
@@ -18,6 +19,7 @@ const arrangements: Readonly<Record<string, AnyArrangements>> = {
   attempt: attemptArrangements,
   concurrency: concurrencyArrangements,
   session: sessionArrangements,
+  "session-operation": sessionOperationArrangements,
   "persistent-workspace": persistentWorkspaceArrangements,
   "workflow-run": workflowRunArrangements,
   job: jobArrangements,

@@ -1,0 +1,209 @@
+import { hash } from "node:crypto";
+import type { SessionFailure, SessionOperation } from "#api/session-api.ts";
+import type { Cancel } from "#kube/ports.ts";
+import type { SessionOperationEffect } from "#machines/session-operation.ts";
+import { checkOperation } from "./check-message.ts";
+import { dequeuedEvent } from "./command-result.ts";
+import { type CommandDeps, Commands } from "./commands.ts";
+import { FileOperations, type FileOperationsDeps } from "./file-operations.ts";
+import { Operation, type OperationIdentity } from "./operation.ts";
+
+export interface OperationsDeps extends CommandDeps, Pick<FileOperationsDeps, "files"> {
+  readonly parallelism: number;
+  readonly queueSize: number;
+  /** The default timeout of a command, in milliseconds. */
+  readonly timeoutMs: number;
+  /** The default timeout of a terminal, if it has one. */
+  readonly terminalTimeoutMs: number | undefined;
+  /** Called whenever the session's `busy` or `connected` count changes. */
+  readonly changed: () => void;
+}
+
+export interface Rejection {
+  readonly reason: SessionFailure;
+  readonly message: string;
+}
+
+/** Finished operations whose result no client has acknowledged. Beyond this number, the oldest is discarded. */
+const maxUnacknowledged = 64;
+/** Unfinished operations of all kinds. Each takes memory of the agent, which other Runs need as well. */
+const maxUnfinished = 256;
+/** Suffixes of a command's name at the executor. After a restart, the name is all that the agent knows about a command. */
+const terminalSuffix = "+tty";
+const backgroundSuffix = "+bg";
+
+/** The operations of one session. This class admits them, and performs the effects of their statecharts. */
+export class Operations {
+  readonly commands: Commands;
+  readonly files: FileOperations;
+  readonly #deps: OperationsDeps;
+  readonly #closed: AbortSignal;
+  /** In the order of arrival, which is also the order of the queue. */
+  readonly #byId = new Map<string, Operation>();
+  readonly #timers = new Map<Operation, Cancel>();
+  #isDraining = false;
+
+  /** @param closed aborted when the session closes */
+  constructor(deps: OperationsDeps, closed: AbortSignal) {
+    this.#deps = deps;
+    this.#closed = closed;
+    this.files = new FileOperations(deps, closed);
+    this.commands = new Commands(deps, this.files.paths, closed);
+    closed.addEventListener("abort", () => {
+      for (const cancel of this.#timers.values()) cancel();
+    });
+  }
+
+  get(id: string): Operation | undefined {
+    return this.#byId.get(id);
+  }
+
+  get all(): Operation[] {
+    return [...this.#byId.values()];
+  }
+
+  get unfinished(): Operation[] {
+    return this.all.filter(({ state }) => state !== "Done");
+  }
+
+  get isDraining(): boolean {
+    return this.#isDraining;
+  }
+
+  /** Rejects new operations from now on. */
+  drain(): void {
+    this.#isDraining = true;
+  }
+
+  /** Resumes the commands that the executor still has from before a restart of the agent. */
+  async resume(): Promise<void> {
+    for (const { id, digest } of await this.commands.findExisting()) {
+      const kind = { terminal: digest.endsWith(terminalSuffix), background: digest.includes(backgroundSuffix) };
+      this.#add({ id, digest, text: "", isCommand: true, ...kind }, {}).send({ type: "RESUME" });
+    }
+  }
+
+  /** Returns the operation with this ID, and begins it if it is new. */
+  begin(id: string, request: SessionOperation): Operation | Rejection {
+    const { command } = request;
+    const terminal = command?.terminal !== undefined;
+    const background = command?.background === true;
+    const suffix = (background ? backgroundSuffix : "") + (terminal ? terminalSuffix : "");
+    const digest = hash("sha256", JSON.stringify(request), "base64url").slice(0, 12) + suffix;
+    const known = this.#byId.get(id);
+    if (known?.digest === digest) return known;
+    if (known !== undefined) {
+      const message = `the ID ${id} was already used for a different operation; use a new ID for each operation`;
+      return { reason: "Conflict", message };
+    }
+    const rejection = this.#rejectionOf(request, command !== undefined && !terminal && !background);
+    if (rejection !== undefined) return rejection;
+    const text = (command?.shell ?? command?.argv?.join(" ") ?? Object.keys(request)[0] ?? "").slice(0, 200);
+    const operation = this.#add({ id, digest, text, terminal, background, isCommand: command !== undefined }, request);
+    // An explicit timeout includes the time in the queue. A default timeout starts when the command does.
+    this.#stopAfter(operation, command?.timeoutMs);
+    if (command === undefined) operation.send({ type: "TRANSFER" });
+    else operation.send({ type: operation.needsSlot ? "QUEUE" : "START" });
+    this.#fillSlots();
+    this.#deps.changed();
+    return operation;
+  }
+
+  #rejectionOf(request: SessionOperation, needsSlot: boolean): Rejection | undefined {
+    const problem = checkOperation(request);
+    if (problem !== undefined) return { reason: "Invalid", message: problem };
+    if (this.#isDraining) {
+      return { reason: "Finalizing", message: "the session is closing and is not accepting new operations" };
+    }
+    const { unfinished } = this;
+    if (unfinished.length >= maxUnfinished) {
+      const message = `the session already has ${maxUnfinished} unfinished operations; try again when one has finished`;
+      return { reason: "QueueFull", message };
+    }
+    const { parallelism, queueSize } = this.#deps;
+    if (needsSlot && unfinished.filter((each) => each.needsSlot).length >= parallelism + queueSize) {
+      return {
+        reason: "QueueFull",
+        message: `${queueSize} commands are already queued; try again when one has finished`,
+      };
+    }
+    return undefined;
+  }
+
+  #add(identity: OperationIdentity, request: SessionOperation): Operation {
+    const transfer = new AbortController();
+    const operation: Operation = new Operation(identity, {
+      perform: (effect) => this.#perform(effect, operation, request, transfer),
+      onAcknowledged: () => this.commands.acknowledge(operation),
+    });
+    this.#byId.set(identity.id, operation);
+    const finished = this.all.filter(({ state }) => state === "Done");
+    if (finished.length > maxUnacknowledged) finished[0]?.send({ type: "FORGET" });
+    return operation;
+  }
+
+  #perform(
+    effect: SessionOperationEffect,
+    operation: Operation,
+    request: SessionOperation,
+    transfer: AbortController,
+  ): void {
+    switch (effect.type) {
+      case "execute":
+        void this.commands.execute(operation, request.command ?? {});
+        break;
+      case "watch":
+        this.#stopAfter(operation, this.#defaultTimeoutMs(operation, request));
+        void this.commands.watch(operation);
+        break;
+      case "kill":
+        this.commands.kill(operation, effect.cause);
+        break;
+      case "transfer":
+        void this.files.perform(operation, request, transfer.signal);
+        break;
+      case "abort":
+        transfer.abort();
+        break;
+      case "reportDequeued":
+        operation.add(dequeuedEvent(effect.cause));
+        break;
+      case "release":
+        this.#timers.get(operation)?.();
+        this.#timers.delete(operation);
+        this.#fillSlots();
+        this.#deps.changed();
+        break;
+      case "forget":
+        this.#byId.delete(operation.id);
+        this.commands.forget(operation);
+        break;
+      default:
+        effect satisfies never;
+    }
+  }
+
+  /** Starts the oldest queued commands. The free slots are derived from the states, so a slot cannot leak. */
+  #fillSlots(): void {
+    while (!this.#closed.aborted) {
+      const foreground = this.unfinished.filter(({ needsSlot }) => needsSlot);
+      const queued = foreground.filter(({ state }) => state === "Waiting");
+      if (queued[0] === undefined || foreground.length - queued.length >= this.#deps.parallelism) return;
+      queued[0].send({ type: "START" });
+    }
+  }
+
+  #defaultTimeoutMs({ background, terminal }: Operation, { command }: SessionOperation): number | undefined {
+    if (background || command?.timeoutMs !== undefined) return undefined;
+    // The timeout of a resumed command is unknown, so it gets the longer default.
+    return terminal || command === undefined ? this.#deps.terminalTimeoutMs : this.#deps.timeoutMs;
+  }
+
+  #stopAfter(operation: Operation, ms: number | undefined): void {
+    if (ms === undefined || this.#closed.aborted) return;
+    this.#timers.set(
+      operation,
+      this.#deps.clock.after(ms, () => operation.send({ type: "STOP", cause: "timed-out" })),
+    );
+  }
+}

@@ -1,0 +1,129 @@
+import type { SessionOperation } from "#api/session-api.ts";
+import { newSessionOperation, type SessionOperationEvent } from "#machines/session-operation.ts";
+import { InvalidExecuteRequestError } from "#runtime/executor-client.ts";
+import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
+import { arranged, type Scene, type Stage } from "./arranged.ts";
+import { Gates } from "./gates.ts";
+import { until } from "./until.ts";
+
+type Event = SessionOperationEvent;
+
+const id = "subject";
+const program = { durationMs: 10_000 };
+
+/** A session with one client. The executor's calls wait at gates, so that the operation can stay in every state. */
+class OperationStage implements Stage {
+  readonly pod = new SessionStage();
+  readonly gates = new Gates();
+  readonly request: SessionOperation;
+  session = this.pod.create();
+  client = this.pod.connect(this.session);
+  isSent = false;
+
+  constructor(request: SessionOperation) {
+    this.request = request;
+    const { executor } = this.pod;
+    const [execute, cancel] = [executor.execute.bind(executor), executor.cancel.bind(executor)];
+    executor.execute = async (request) => {
+      if (request.operation?.startsWith(id)) await this.gates.pass("execute");
+      return execute(request);
+    };
+    executor.cancel = async (execution, ...rest) => {
+      if (execution.operation?.startsWith(id)) await this.gates.pass("cancel");
+      return cancel(execution, ...rest);
+    };
+  }
+
+  async send(): Promise<void> {
+    this.isSent = true;
+    this.gates.close("execute", "cancel");
+    await this.client.send(id, this.request);
+  }
+
+  /** Occupies the session's only slot. */
+  async block(): Promise<void> {
+    await this.client.send("blocker", commandOf({ durationMs: 1e9 }));
+  }
+
+  /** Starts the command, and then replaces the session as a restart of the agent does. */
+  async restart(): Promise<void> {
+    await this.client.send(id, this.request);
+    this.session.close("the agent stopped");
+    this.gates.close("cancel");
+    this.session = this.pod.create();
+    this.client = this.pod.connect(this.session);
+  }
+
+  async end(): Promise<void> {
+    this.gates.fail("execute", new InvalidExecuteRequestError("the request is invalid"));
+    this.gates.open("cancel");
+    if (this.request.writeFile !== undefined)
+      await this.client.say({ type: "input", id, offset: 0, end: true }, "text");
+  }
+
+  until(holds: () => boolean | Promise<boolean>, ms?: number): Promise<void> {
+    return until(this.pod.clock, holds, ms);
+  }
+
+  async state(): Promise<undefined> {}
+
+  stop(): void {
+    this.session.close("the test ended");
+  }
+}
+
+const cancel: Event = { type: "STOP", cause: "cancelled" };
+const end: Event = { type: "END" };
+
+const laterEvents: Readonly<Record<string, readonly Event[]>> = {
+  Queued: [{ type: "START" }, cancel],
+  Starting: [{ type: "STARTED" }, cancel, end],
+  StopPending: [{ type: "STARTED" }, end],
+  Running: [cancel, end],
+  Transferring: [cancel, end],
+  Stopping: [end],
+  Done: [{ type: "FORGET" }],
+};
+
+function scene(
+  name: string,
+  first: Event,
+  request: SessionOperation,
+  prepare?: (stage: OperationStage) => Promise<void>,
+): Scene<OperationStage, Event> {
+  return {
+    name,
+    start: newSessionOperation(),
+    events: ({ value }) => (value === "Accepted" ? [first] : (laterEvents[String(value)] ?? [])),
+    // An interrupted file operation ends immediately.
+    follows: ({ value }) => (value === "Stopping" && request.command === undefined ? end : undefined),
+    async build() {
+      const stage = new OperationStage(request);
+      await prepare?.(stage);
+      return stage;
+    },
+  };
+}
+
+export const sessionOperationArrangements = arranged<OperationStage, Event>({
+  scenes: [
+    {
+      ...scene("a command in the queue", { type: "QUEUE" }, commandOf(program), (stage) => stage.block()),
+      hasNeighbours: true,
+    },
+    scene("a background command", { type: "START" }, commandOf(program, { background: true })),
+    scene("an upload", { type: "TRANSFER" }, { writeFile: { path: "file" } }),
+    scene("a restarted agent", { type: "RESUME" }, commandOf(program), (stage) => stage.restart()),
+  ],
+  arrange: {
+    QUEUE: (stage) => stage.send(),
+    START: async (stage) =>
+      void (await (stage.isSent ? stage.client.say({ type: "cancel", id: "blocker" }) : stage.send())),
+    TRANSFER: (stage) => stage.send(),
+    RESUME: (stage) => stage.session.open(),
+    STARTED: (stage) => stage.gates.open("execute"),
+    STOP: async (stage) => void (await stage.client.say({ type: "cancel", id })),
+    END: (stage) => stage.end(),
+    FORGET: async (stage) => void (await stage.client.say({ type: "acknowledge", id, seq: 1000 })),
+  },
+});

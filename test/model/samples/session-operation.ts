@@ -1,0 +1,25 @@
+import type { AnyMachineSnapshot } from "xstate";
+import type { SessionOperationEvent, SessionOperationSnapshot } from "#machines/session-operation.ts";
+import type { Samples, Walk } from "./samples.ts";
+
+const samples: Samples<SessionOperationEvent> = {
+  QUEUE: [{ type: "QUEUE" }],
+  START: [{ type: "START" }],
+  TRANSFER: [{ type: "TRANSFER" }],
+  RESUME: [{ type: "RESUME" }],
+  STARTED: [{ type: "STARTED" }],
+  STOP: [
+    { type: "STOP", cause: "cancelled" },
+    { type: "STOP", cause: "timed-out" },
+  ],
+  END: [{ type: "END" }],
+  FORGET: [{ type: "FORGET" }],
+};
+
+export const sessionOperationWalk: Walk = {
+  samples,
+  essence: (snapshot: AnyMachineSnapshot) => {
+    const { value, context } = snapshot as SessionOperationSnapshot;
+    return [value, context.cause];
+  },
+};
