@@ -38,9 +38,7 @@ export async function buildPage(): Promise<BuiltPage> {
   await build.close();
   const scripts = output.filter((one) => one.type === "chunk");
   const entry = scripts.find(({ isEntry }) => isEntry)?.fileName ?? "";
-  const [index = "", ...texts] = await Promise.all(
-    ["index.html", ...otherFiles].map((name) => readText(join(web, name))),
-  );
+  const [index = "", ...texts] = await Promise.all(["index.html", ...otherFiles].map(readWithImports));
   const others = otherFiles.map((name, at) => {
     const text = texts[at] ?? "";
     return { name, text, path: `/assets/${name.replace(".", `-${digest(text)}.`)}` };
@@ -57,6 +55,12 @@ export async function buildPage(): Promise<BuiltPage> {
     ],
     modules: scripts.flatMap(({ moduleIds }) => moduleIds),
   };
+}
+
+/** Reads a file, and replaces each CSS `@import` in it with the file that the import names. */
+async function readWithImports(name: string): Promise<string> {
+  const parts = (await readText(join(web, name))).split(/^@import "(.+)";$/m);
+  return (await Promise.all(parts.map((part, at) => (at % 2 === 1 ? readText(join(web, part)) : part)))).join("");
 }
 
 /** Browsers keep files for ever: their names change with what they hold. */
