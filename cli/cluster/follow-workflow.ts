@@ -5,9 +5,10 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import { fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { stopWorkflowRun } from "#sdk/workflows/action-request.ts";
+import { failuresOf } from "#sdk/workflows/failures.ts";
 import { readFamily } from "#sdk/workflows/family.ts";
 import { followSteps } from "#sdk/workflows/follow-steps.ts";
-import { failedSteps, type StepRun, stepRuns } from "#sdk/workflows/step-runs.ts";
+import { type StepRun, stepRuns } from "#sdk/workflows/step-runs.ts";
 import { renderTree } from "#sdk/workflows/tree.ts";
 import { type WholeRun, watchWorkflowRun } from "#sdk/workflows/watch-run.ts";
 import { CliError } from "../errors.ts";
@@ -16,8 +17,9 @@ import type { Display } from "../progress/display.ts";
 import { LiveDisplay } from "../progress/live.ts";
 import { recordText } from "../progress/log-line.ts";
 import { PlainDisplay } from "../progress/plain.ts";
-import { tailLines, unquoted } from "../progress/tails.ts";
+import { Tails } from "../progress/tails.ts";
 import { lacksOf } from "../progress/waits.ts";
+import { workflowFailureLines } from "../summary/failures.ts";
 import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
 import { type Ending, onInterrupt } from "./interrupt.ts";
@@ -78,24 +80,25 @@ export async function followWorkflowRun(
   const lines = renderTree(ended, { now: clock.now(), color: out.color, used, ...height, ...(order && { order }) });
   out.write(`${out.isTerminal ? "" : "\n"}${lines.map((line) => `${line}\n`).join("")}`);
   if (ended.status?.phase === "Succeeded") return exitCodes.succeeded;
-  if (!env.interrupted.aborted) out.write((await failedOutput(ended, cluster)).map((line) => `${line}\n`).join(""));
+  if (!env.interrupted.aborted) out.write((await failedOutput(whole, cluster)).map((line) => `${line}\n`).join(""));
   return env.interrupted.aborted ? exitCodes.interrupted : exitCodes.failed;
 }
 
-/** The maximum number of failed steps whose last lines are shown. `krt logs --failed` shows all of them. */
-const maxFailed = 5;
+/** The maximum number of failed steps whose logs are read. The other failures show the message in their status. */
+const maxLogsRead = 20;
 
-/** Returns the last lines of the failed steps. Skips logs that cannot be read and lines that the tree already quotes. */
-async function failedOutput(run: WorkflowRun, cluster: ClusterContext): Promise<string[]> {
-  const family = await readFamily(run, cluster);
-  const failed = failedSteps([run, ...family.workflowRuns]);
-  const steps = stepRuns(run, family).steps.filter(({ runName, earlier }) => failed.has(runName) && !earlier);
-  const read = steps.slice(0, maxFailed).map(async ({ runName, path }) => {
-    const batches = await Array.fromAsync(await readLog(runName, { tailLines }, cluster, cluster.env.interrupted));
-    const lines = unquoted(batches.flat().map(textOf), failed.get(runName) ?? "");
-    return lines.length === 0 ? [] : ["", `${path.join("/")} failed`, ...lines];
+/** Explains each failure. A log that cannot be read is skipped, because the status still has a message. */
+async function failedOutput({ run, used }: WholeRun, cluster: ClusterContext): Promise<string[]> {
+  const failures = failuresOf(run, used);
+  const tails = new Tails();
+  const reading = failures.slice(0, maxLogsRead).map(async ({ log }) => {
+    if (log === undefined) return;
+    const options = { follow: true, cursor: fromStart, attempt: log.attempt };
+    for await (const items of await readLog(log.runName, options, cluster, cluster.env.interrupted))
+      for (const item of items) tails.take({ ...item, run: log.runName, seq: item.seq ?? 1 });
   });
-  return (await Promise.all(read.map((reading) => reading.catch(() => [])))).flat();
+  await Promise.allSettled(reading);
+  return failures.length === 0 ? [] : ["", ...failures.flatMap((failure) => workflowFailureLines(failure, tails))];
 }
 
 const stopping = (name: string, display: Display, cluster: ClusterContext): Ending => ({

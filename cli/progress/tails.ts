@@ -1,27 +1,34 @@
 import type { LogRecord } from "#api/log-record.ts";
+import { type LogReport, LogScanner } from "#sdk/workflows/log-report.ts";
 import { recordText, terminalText } from "./log-line.ts";
 
 /** Lines that are kept of each attempt, for the summary of what failed. */
 export const tailLines = 10;
 
-/** The last lines that each Run printed in its latest attempt. */
+/** The last lines and the errors that each Run printed in its latest attempt. */
 export class Tails {
-  readonly #byRun = new Map<string, { attempt: number; lines: string[] }>();
+  readonly #byRun = new Map<string, { attempt: number; lines: string[]; scanner: LogScanner }>();
 
   take(record: LogRecord): void {
     if (record.stream === "system") return;
     let tail = this.#byRun.get(record.run);
     if (tail === undefined || tail.attempt < record.attempt) {
-      tail = { attempt: record.attempt, lines: [] };
+      tail = { attempt: record.attempt, lines: [], scanner: new LogScanner() };
       this.#byRun.set(record.run, tail);
     }
     if (tail.attempt > record.attempt) return;
+    tail.scanner.read(record);
     tail.lines.push(recordText(record));
     if (tail.lines.length > tailLines) tail.lines.shift();
   }
 
   of(runUid: string): readonly string[] {
     return this.#byRun.get(runUid)?.lines ?? [];
+  }
+
+  /** Call this after the Run has finished. */
+  report(runUid: string): LogReport | undefined {
+    return this.#byRun.get(runUid)?.scanner.finish();
   }
 }
 

@@ -1,20 +1,54 @@
 import type { Run } from "#api/kinds/run.ts";
 import { type Reason, reasons } from "#api/reasons.ts";
+import { type Cause, causesOf, type Failure, matrixValues } from "#sdk/workflows/failures.ts";
+import { errorsIn, type LogReport } from "#sdk/workflows/log-report.ts";
 import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
 import { labelOf } from "../progress/label.ts";
+import { terminalText } from "../progress/log-line.ts";
 import { type Tails, unquoted } from "../progress/tails.ts";
 
+type Output = Pick<Tails, "of" | "report">;
+
 /**
- * Explains each failed Run with the advice for its reason, and with any last lines of output that its message does not quote.
+ * Explains each failed Run with the errors in its log. If the log has none, shows the advice for the Run's reason, and any last
+ * lines of output that its message does not quote.
  */
-export function failureLines(runs: readonly Run[], tails: Pick<Tails, "of">, many: boolean, used?: UsedRuns): string[] {
+export function failureLines(runs: readonly Run[], tails: Output, many: boolean, used?: UsedRuns): string[] {
   return runs.flatMap((run) => {
     const { phase, reason = "", message = "" } = run.status ?? {};
     if (phase !== "Failed" && phase !== "Timeout") return [];
+    const label = labelOf(run, many, used);
+    const report = tails.report(run.metadata.uid);
+    if (hasErrors(report)) return causeLines(label, causesOf({ reason, message }, report));
     const known = Object.hasOwn(reasons, reason) ? reasons[reason as Reason] : undefined;
     return [
-      `${labelOf(run, many, used)} failed: ${known === undefined ? reason : `${reason}: ${known.meaning} ${known.advice}`}`,
+      `${label} failed: ${known === undefined ? reason : `${reason}: ${known.meaning} ${known.advice}`}`,
       ...unquoted(tails.of(run.metadata.uid), message),
     ];
+  });
+}
+
+/**
+ * Explains one failure of a WorkflowRun. If its log has no errors, the last lines of output follow.
+ *
+ * @param tails the output of the failed steps, by the names of their Runs
+ */
+export function workflowFailureLines(failure: Failure, tails: Output): string[] {
+  const { jobs, steps, matrix, message, log: { runName = "" } = {} } = failure;
+  const values = matrixValues(matrix);
+  const label = `${[...jobs, ...steps].join("/")}${values && ` (${values})`}`;
+  const report = tails.report(runName);
+  const causes = causesOf(failure, report);
+  const tail = hasErrors(report) ? [] : unquoted(tails.of(runName), `${message}\n${causes[0].text}`);
+  return [...causeLines(label, causes), ...tail];
+}
+
+const hasErrors = (report: LogReport | undefined) => report !== undefined && errorsIn(report).length > 0;
+
+function causeLines(label: string, causes: readonly Cause[]): string[] {
+  return causes.flatMap(({ text }, index) => {
+    const [first, ...more] = text.trimEnd().split("\n");
+    const lines = [index === 0 ? `${label} failed: ${first}` : `  ${first}`, ...more.map((line) => `    ${line}`)];
+    return lines.map((line) => terminalText(line, false));
   });
 }

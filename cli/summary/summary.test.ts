@@ -1,10 +1,17 @@
 import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
+import { Tails } from "../progress/tails.ts";
 import { aRun, aStepRun, aWorkflowRun, start } from "../testing/objects.ts";
 import { summaryLines } from "./summary.ts";
 
 const options = { now: start, color: false, orderOf: () => undefined };
-const tails = (byUid: Record<string, string[]>) => ({ of: (uid: string) => byUid[uid] ?? [] });
+
+function tails(byUid: Record<string, string[]>): Tails {
+  const all = new Tails();
+  for (const [run, lines] of Object.entries(byUid))
+    for (const message of lines) all.take({ run, attempt: 1, seq: 1, time: "", stream: "stderr", message });
+  return all;
+}
 
 test("a successful run is summarized as only a tree", () => {
   const view = {
@@ -32,6 +39,11 @@ const failures: Record<string, { run: Run; stderr: string[]; want: string[] }> =
       "  last lines:",
       "    still\\u0007 waiting",
     ],
+  },
+  "error annotations lead, however much output follows them": {
+    run: aRun("a", { phase: "Failed", reason: "ExitNonZero", message: "exit code 1" }),
+    stderr: ["::error file=a.ts,line=3::expected 1%0Agot 2", "::error::and \u0007more", ...Array(150).fill("PASS")],
+    want: ["a failed: a.ts:3: expected 1", "    got 2", "  and \\u0007more"],
   },
   "a step is called by its job": {
     run: aStepRun("ci-1", "build", "test", { phase: "Failed", reason: "ArtifactInvalid", message: "m" }),

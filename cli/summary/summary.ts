@@ -19,7 +19,7 @@ export interface SummaryOptions {
 export function summaryLines(
   view: View,
   runs: readonly Run[],
-  tails: Pick<Tails, "of">,
+  tails: Pick<Tails, "of" | "report">,
   options: SummaryOptions,
 ): string[] {
   const { orderOf, ...shown } = options;

@@ -135,8 +135,8 @@ export class RunLog {
     if (this.#isWithheld) await this.#reportWithheld();
     else if (summary.length > 0) {
       // What the masker holds back may be a secret that was cut off.
-      const lines = Buffer.from(this.#streams.stdout.masker.push(summary)).toString().split("\n");
-      await this.system(`summary:\n${lines.filter((line) => line.trim() !== "").join("\n")}`);
+      const markdown = Buffer.from(this.#streams.stdout.masker.push(summary)).toString();
+      await this.system(`summary:\n${markdown.trimEnd()}`);
     }
     const notice = this.#limiter.end();
     if (notice !== undefined) await this.system(notice);

@@ -1,0 +1,102 @@
+/** Finds out why a WorkflowRun failed. The console and `krt` both lead with the result. */
+import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { parseTime } from "#api/time.ts";
+import { errorsIn, type LogReport } from "./log-report.ts";
+import { type UsedRuns, usedBy } from "./used-runs.ts";
+
+/** A step that failed, or a job that failed for a reason other than its steps. */
+export interface Failure {
+  /** The ID of the job or matrix instance, after the IDs of the jobs that called its Workflow. */
+  readonly jobs: readonly string[];
+  /** The name of the step, after the name of the step that uses its Action. Empty if no step is involved. */
+  readonly steps: readonly string[];
+  /** The values of the matrix instance. */
+  readonly matrix: unknown;
+  readonly reason: string | undefined;
+  readonly message: string;
+  /** The Run and attempt whose log may explain the failure. */
+  readonly log: { readonly runName: string; readonly attempt: number } | undefined;
+  readonly completionTime: string | undefined;
+}
+
+/**
+ * Returns the innermost failures of a run, earliest first. A job, matrix or called Workflow that failed only because of a failure
+ * inside it is not listed. Neither is a failure that `continue-on-error` tolerates.
+ */
+export function failuresOf(run: WorkflowRun, used: UsedRuns): Failure[] {
+  const timeOf = ({ completionTime }: Failure) => parseTime(completionTime) ?? 0;
+  return failuresIn(run, used, []).sort((a, b) => timeOf(a) - timeOf(b));
+}
+
+const hasFailed = ({ phase, continued }: JobStatus | StepStatus) => phase === "Failed" && continued !== true;
+
+function failuresIn(run: WorkflowRun, used: UsedRuns, callers: readonly string[]): Failure[] {
+  const all = run.status?.jobs ?? {};
+  return Object.entries(all).flatMap(([id, job]) => {
+    if (job.continued === true) return [];
+    const jobs = [...callers, id];
+    const child = usedBy(job, used, jobs.length);
+    const inner = [
+      ...(child === undefined ? [] : failuresIn(child, used, jobs)),
+      ...innermostSteps(job.steps, hasFailed).map(({ path, step }) => failure(jobs, job, step, path, step)),
+    ];
+    const instances = Array.from({ length: job.instances ?? 0 }, (_, index) => all[`${id}.${index}`]);
+    const isExplained = inner.length > 0 || instances.some((one) => one !== undefined && hasFailed(one));
+    if (isExplained || !hasFailed(job)) return inner;
+    // A job that times out cancels its running step, and the log of that step shows where the job hung.
+    const [cancelled] = innermostSteps(job.steps, ({ phase }) => phase === "Cancelled");
+    const cause = child?.status?.phase === "Failed" ? child.status : job;
+    return [failure(jobs, job, cause, cancelled?.path ?? [], cancelled?.step)];
+  });
+}
+
+function innermostSteps(
+  steps: readonly StepStatus[] = [],
+  matches: (step: StepStatus) => boolean,
+): { readonly path: readonly string[]; readonly step: StepStatus }[] {
+  return steps.filter(matches).flatMap((step) => {
+    const inner = innermostSteps(step.steps, matches).map((one) => ({ ...one, path: [step.name, ...one.path] }));
+    return inner.length > 0 ? inner : [{ path: [step.name], step }];
+  });
+}
+
+function failure(
+  jobs: readonly string[],
+  { matrix }: JobStatus,
+  { reason, message = "", completionTime }: Pick<StepStatus, "reason" | "message" | "completionTime">,
+  steps: readonly string[],
+  { runName, attempt = 1 }: Partial<StepStatus> = {},
+): Failure {
+  const log = runName === undefined ? undefined : { runName, attempt };
+  return { jobs, steps, matrix, reason, message, log, completionTime };
+}
+
+/** A message that explains a failure. It has a line number if it comes from the log. */
+export interface Cause {
+  readonly text: string;
+  readonly line?: number;
+}
+
+/**
+ * Returns the messages that explain a failure, the most useful first. The result is never empty.
+ *
+ * @param report the report on the failure's log, if the log could be read
+ */
+export function causesOf(
+  { reason, message }: Pick<Failure, "reason" | "message">,
+  report: LogReport | undefined,
+): readonly [Cause, ...Cause[]] {
+  const errors = report === undefined ? [] : errorsIn(report);
+  // An exit code explains nothing, but any other reason (such as a timeout) is the cause, whatever the program printed.
+  if (reason !== "ExitNonZero") return [{ text: message || (reason ?? "no reason was recorded") }, ...errors];
+  const [first = report?.lastLine ?? { text: message }, ...others] = errors;
+  return [first, ...others];
+}
+
+/** Formats the values of a matrix instance, for example `os: linux, node: 24`. */
+export function matrixValues(matrix: unknown): string {
+  if (typeof matrix !== "object" || matrix === null) return "";
+  return Object.entries(matrix)
+    .map(([name, value]) => `${name}: ${typeof value === "string" ? value : JSON.stringify(value)}`)
+    .join(", ");
+}

@@ -1,0 +1,111 @@
+/** Extracts what people look for in the log of a step: its annotations, its errors and its summary. */
+import { LineReader, type LogLine, type LogPiece } from "../logs/line-reader.ts";
+import { type AnnotationLevel, CommandReader, type WorkflowCommand } from "./commands.ts";
+
+/** A message, with the number of the log line that it comes from. */
+export interface Excerpt {
+  readonly text: string;
+  readonly line: number;
+}
+
+export interface Annotation extends Excerpt {
+  readonly level: AnnotationLevel;
+}
+
+export interface LogReport {
+  /** The first `::error::`, `::warning::` and `::notice::` lines, up to {@link maxAnnotations} of each level. */
+  readonly annotations: readonly Annotation[];
+  /** The number of annotations beyond that limit. */
+  readonly omitted: number;
+  /** The first ordinary lines that look like the error message of a compiler, a test runner or an interpreter. */
+  readonly likelyErrors: readonly Excerpt[];
+  /** The last line of standard error or, if there is none, of standard output. */
+  readonly lastLine?: Excerpt;
+  /** The Markdown that the step wrote to `$KRUNTIME_STEP_SUMMARY`. */
+  readonly summary?: string;
+}
+
+/** GitHub Actions has the same limit for each step. */
+export const maxAnnotations = 10;
+const maxLikelyErrors = 3;
+const maxExcerptLength = 4096;
+const maxSummaryLength = 128 * 1024;
+
+const errorWord = /(^|[\s:[])(\w{0,60}(Error|Exception)|error|ERROR|fatal|FATAL|panic)(\[\w+\]| [A-Z]+\d+)?[:\]]/;
+const failedTest = /^\s*(--- )?(FAIL|FAILED|ERROR|not ok|npm error|npm ERR!|[✖✗×])(\s|:|$)/;
+const passedTest = /^\s*(--- )?(PASS|ok|[✔✓])[\s:]/;
+const colors = new RegExp(`${String.fromCharCode(0x1b)}\\[[\\d;:]*[mK]`, "g");
+
+const plain = (text: string) => text.slice(0, maxExcerptLength).replace(colors, "").trim();
+
+/** Whether an ordinary line of output is probably an error message. */
+export function looksLikeError(line: string): boolean {
+  const text = plain(line);
+  return (errorWord.test(text) || failedTest.test(text)) && !passedTest.test(text);
+}
+
+/** Formats an annotation without its level, for example `src/a.js:12: Missing semicolon`. */
+export const annotationText = ({ location, title, message }: WorkflowCommand): string =>
+  [location, title, message].filter(Boolean).join(": ");
+
+/** Reads the log of one attempt from its first record. Its memory use does not depend on the length of the log. */
+export class LogScanner {
+  readonly #lines = new LineReader();
+  readonly #commands = new CommandReader();
+  readonly #annotations: Annotation[] = [];
+  readonly #likelyErrors: Excerpt[] = [];
+  readonly #last: Partial<Record<LogLine["stream"], LogLine>> = {};
+  #omitted = 0;
+  #summary: { readonly time: string; text: string } | undefined;
+
+  read(record: LogPiece): void {
+    const line = this.#lines.read(record);
+    if (!line.partial) this.#scan(line);
+  }
+
+  /** Returns the report. Call this after the last record, because it treats a line without a newline as complete. */
+  finish(): LogReport {
+    for (const { stream, time, attempt } of this.#lines.unfinished()) this.read({ stream, time, attempt, message: "" });
+    const last = this.#last.stderr ?? this.#last.stdout;
+    return {
+      annotations: this.#annotations,
+      omitted: this.#omitted,
+      likelyErrors: this.#likelyErrors,
+      ...(last && { lastLine: { text: plain(last.text), line: last.number } }),
+      ...(this.#summary?.text.trim() && { summary: this.#summary.text }),
+    };
+  }
+
+  #scan(line: LogLine): void {
+    const { text, stream, number, time } = line;
+    if (stream === "system") {
+      // The agent writes the heading and all lines of a summary with the same timestamp.
+      if (this.#summary === undefined && text === "summary:") this.#summary = { time, text: "" };
+      else if (this.#summary?.time === time && this.#summary.text.length < maxSummaryLength)
+        this.#summary.text += `${text}\n`;
+      return;
+    }
+    const command = this.#commands.read(text);
+    if (command !== undefined) this.#annotate(command, number);
+    else if (text.trim() !== "") {
+      this.#last[stream] = line;
+      if (this.#likelyErrors.length < maxLikelyErrors && looksLikeError(text))
+        this.#likelyErrors.push({ text: plain(text), line: number });
+    }
+  }
+
+  #annotate(command: WorkflowCommand, line: number): void {
+    const level = command.name;
+    if (level !== "error" && level !== "warning" && level !== "notice") return;
+    const text = plain(annotationText(command));
+    if (text === "") return;
+    if (this.#annotations.filter((other) => other.level === level).length >= maxAnnotations) this.#omitted++;
+    else this.#annotations.push({ level, text, line });
+  }
+}
+
+/** Returns the errors in a log: its `::error::` annotations or, if it has none, the lines that look like errors. */
+export function errorsIn({ annotations, likelyErrors }: LogReport): readonly Excerpt[] {
+  const errors = annotations.filter(({ level }) => level === "error");
+  return errors.length > 0 ? errors : likelyErrors;
+}
