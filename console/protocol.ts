@@ -25,6 +25,8 @@ export interface Selection {
   readonly name?: string;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
+  /** Sends whole objects, also without a `name`. */
+  readonly detail?: "full";
 }
 
 /** The log of a Run, from its first record on. */
@@ -55,7 +57,12 @@ export interface ServerMessage<T extends KubeObject = KubeObject> {
   /** Nothing more comes: the log has ended, or this is why. */
   readonly end?: true;
   readonly error?: ApiStatus;
+  /** Sent every few seconds with the ID {@link heartbeatId}: whether the page receives changes from the cluster. */
+  readonly current?: boolean;
 }
+
+/** The ID of messages that are about the connection. The page's own IDs start at 1. */
+export const heartbeatId = 0;
 
 /** Answer of `GET /api/session`. */
 export interface SessionInfo {
@@ -105,17 +112,23 @@ export const loginHandoverName = "krt-login";
 export interface Logins {
   /** By `GET /login?to=PATH`. */
   readonly singleSignOn: boolean;
+  /** The console was started by `krt console`, so only the link that it printed logs a user in. */
+  readonly linkOnly?: true;
 }
 
 /** A job of a WorkflowRun as its definition has it; answer of `GET /api/plan/NAMESPACE/NAME`, in the order of the graph. */
 export interface PlannedJob {
   readonly id: string;
+  /** The job's `name`, which can contain expressions. */
+  readonly title?: string;
   readonly needs: readonly string[];
   readonly steps: readonly PlannedStep[];
 }
 
 export interface PlannedStep {
   readonly name: string;
+  /** The step's `name` as it was written, if that differs from its identifier. It can contain expressions. */
+  readonly title?: string;
   /** Which statechart moves it. */
   readonly chart: "step" | "step-gate" | "step-action";
   /** What a gate asks for; values by name. */

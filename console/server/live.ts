@@ -6,6 +6,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
 import {
   type Ask,
+  heartbeatId,
   type LogTopic,
   loginExpiredCode,
   type Selection,
@@ -13,6 +14,7 @@ import {
   watchable,
 } from "../protocol.ts";
 import { type Caller, whenAccessEnds } from "./authentication.ts";
+import type { ClusterProbe } from "./cluster-probe.ts";
 import { tokenExpiry } from "./login.ts";
 import { reviewPeriodically } from "./rights.ts";
 import type { SharedWatches } from "./shared-watches.ts";
@@ -37,6 +39,7 @@ const gatherMs = 30;
 export interface LiveDeps {
   readonly caller: Caller;
   readonly watches: SharedWatches;
+  readonly probe: ClusterProbe;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -47,7 +50,10 @@ export class Live {
   readonly #page: Page;
   readonly #deps: LiveDeps;
   readonly #topics = new Map<number, AbortController>();
+  readonly #selections = new Map<number, Selection>();
   readonly #cancelExpiry: Cancel;
+  readonly #cancelHeartbeat: Cancel;
+  #failedChecks = 0;
 
   constructor(page: Page, deps: LiveDeps) {
     this.#page = page;
@@ -57,6 +63,16 @@ export class Live {
     this.#cancelExpiry = whenAccessEnds(caller, deadline, clock, () =>
       page.close(loginExpiredCode, "the login has expired"),
     );
+    this.#cancelHeartbeat = deps.probe.subscribe(caller.client.transport, (isReachable) =>
+      this.#heartbeat(isReachable),
+    );
+  }
+
+  /** Reports whether the page is up to date. One failed check is tolerated, because watches reconnect routinely. */
+  #heartbeat(isReachable: boolean): void {
+    const isInterrupted = this.#selections.values().some((selection) => this.#deps.watches.isInterrupted(selection));
+    this.#failedChecks = isReachable && !isInterrupted ? 0 : this.#failedChecks + 1;
+    if (this.#failedChecks !== 1) this.#sendMessage({ id: heartbeatId, current: this.#failedChecks === 0 });
   }
 
   /** Handles a message from the page. @throws RangeError if the message is invalid */
@@ -83,12 +99,14 @@ export class Live {
 
   close(): void {
     this.#cancelExpiry();
+    this.#cancelHeartbeat();
     for (const id of [...this.#topics.keys()]) this.#end(id);
   }
 
   #end(id: number): void {
     this.#topics.get(id)?.abort();
     this.#topics.delete(id);
+    this.#selections.delete(id);
   }
 
   #fail(id: number, error: ApiStatus): void {
@@ -98,6 +116,7 @@ export class Live {
 
   async #watch(id: number, selection: Selection, signal: AbortSignal): Promise<void> {
     const { caller, watches } = this.#deps;
+    this.#selections.set(id, selection);
     const leave: Cancel = await watches.join(caller.client, selection, (changes) => {
       if (signal.aborted) return;
       if (changes.error === undefined) this.#sendMessage({ id, ...changes });
@@ -159,7 +178,7 @@ function parseAsk(text: string): Ask {
   const { watch, log } = ask as { watch?: Partial<Selection>; log?: Partial<LogTopic> };
   if (watch !== undefined) {
     if (!watchable.some((one) => one === watch.resource)) throw new RangeError(`${watch.resource} cannot be watched`);
-    requireTexts(watch, ["resource", "namespace", "name", "labelSelector", "fieldSelector"]);
+    requireTexts(watch, ["resource", "namespace", "name", "labelSelector", "fieldSelector", "detail"]);
     return ask as unknown as Ask;
   }
   if (typeof log?.name !== "string" || typeof log.namespace !== "string")

@@ -6,7 +6,7 @@ import { lifecycles } from "#machines/index.ts";
 import { type ChartModel, describe } from "#machines/lib/describe.ts";
 import { type Watchable, watchable } from "../protocol.ts";
 import type { CallerOf } from "./authentication.ts";
-import { plannedJobs } from "./planned-jobs.ts";
+import { plannedJobs, runInputs } from "./planned-jobs.ts";
 import { resourceOf } from "./resources.ts";
 
 interface ObjectPath {
@@ -20,6 +20,11 @@ export function addObjectRoutes(app: FastifyInstance, callerOf: CallerOf): void 
   app.get<{ Params: { namespace: string; name: string } }>("/api/plan/:namespace/:name", async (request) => {
     const { client } = await callerOf(request);
     return plannedJobs(client, request.params.namespace, request.params.name);
+  });
+
+  app.get<{ Params: { namespace: string; name: string } }>("/api/inputs/:namespace/:name", async (request) => {
+    const { client } = await callerOf(request);
+    return runInputs(client, request.params.namespace, request.params.name);
   });
 
   app.get<{ Params: ObjectPath }>("/api/yaml/:resource/:namespace/:name", async (request, reply) => {

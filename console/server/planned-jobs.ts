@@ -1,4 +1,5 @@
-import type { JobSpec } from "#api/kinds/job.ts";
+import type { StepSpec } from "#api/kinds/job.ts";
+import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
@@ -6,8 +7,10 @@ import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { buildGraph } from "#workflows/graph.ts";
 import { plainJobs } from "#workflows/plain/jobs.ts";
+import type { PlainStep } from "#workflows/plain/model.ts";
+import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { readSnapshot } from "#workflows/snapshot.ts";
-import type { PlannedJob } from "../protocol.ts";
+import type { PlannedJob, PlannedStep } from "../protocol.ts";
 
 /**
  * Returns the jobs of a WorkflowRun as they were defined when it started: its inline jobs, or the jobs in the snapshot
@@ -16,39 +19,57 @@ import type { PlannedJob } from "../protocol.ts";
  */
 export async function plannedJobs(client: Client, namespace: string, name: string): Promise<PlannedJob[]> {
   const run = await client.of(workflowRuns).get({ namespace, name });
-  const written = run.spec.jobs ?? (await frozenJobs(client, run)) ?? (await jobsOfToday(client, run)) ?? {};
+  const written = run.spec.jobs ?? (await workflowOf(client, run))?.jobs ?? {};
   const jobs = plainJobs({ jobs: written });
   const { order, needs } = buildGraph(jobs, "spec.jobs").graph;
-  return order.map((id) => ({
-    id,
-    needs: needs.get(id) ?? [],
-    steps: (jobs[id]?.steps ?? []).map(({ name, suspend, uses }) => ({
-      name,
-      chart:
-        suspend !== undefined
-          ? ("step-gate" as const)
-          : uses !== undefined
-            ? ("step-action" as const)
-            : ("step" as const),
-      ...(suspend?.outputs !== undefined && { answers: suspend.outputs }),
-    })),
-  }));
+  return order.map((id) => {
+    const { name: title, steps = [] } = jobs[id] ?? {};
+    return {
+      id,
+      ...(title !== undefined && { title }),
+      needs: needs.get(id) ?? [],
+      steps: steps.map((step) => plannedStep(step, written[id]?.steps)),
+    };
+  });
 }
 
-type Jobs = Readonly<Record<string, JobSpec>>;
+function plannedStep({ name, suspend, uses, origin }: PlainStep, written: readonly StepSpec[] = []): PlannedStep {
+  const source = origin[0] === "steps" ? written[Number(origin[1])] : undefined;
+  // A GitHub action can add a step to the end of the job. That step has the same origin as the step that uses the action.
+  const isPost = source?.uses !== undefined && name.startsWith("post-") && name !== (source.id ?? source.name);
+  const title = source?.name && (isPost ? `Post ${source.name}` : source.name);
+  return {
+    name,
+    ...(title && title !== name && { title }),
+    chart: suspend !== undefined ? "step-gate" : uses !== undefined ? "step-action" : "step",
+    ...(suspend?.outputs !== undefined && { answers: suspend.outputs }),
+  };
+}
 
-async function frozenJobs(client: Client, run: WorkflowRun): Promise<Jobs | undefined> {
+/** Returns the inputs of the current attempt of a WorkflowRun, including the defaults if the user can read the Workflow. */
+export async function runInputs(client: Client, namespace: string, name: string): Promise<Record<string, unknown>> {
+  const run = await client.of(workflowRuns).get({ namespace, name });
+  const workflow = await workflowOf(client, run);
+  const declared = Object.entries((workflow && plainTriggers(workflow).inputs) ?? {});
+  const defaults = declared.flatMap(([input, spec]) => (spec.default === undefined ? [] : [[input, spec.default]]));
+  return { ...Object.fromEntries(defaults), ...(run.status?.inputs ?? run.spec.inputs) };
+}
+
+const workflowOf = async (client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> =>
+  (await frozenWorkflow(client, run)) ?? (await currentWorkflow(client, run));
+
+async function frozenWorkflow(client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> {
   const name = run.status?.snapshotRef?.name;
   if (name === undefined) return undefined;
   const revision = await orNothing(client.of(controllerRevisions).get({ name, namespace: run.metadata.namespace }));
   const read = revision && readSnapshot(revision, run);
-  return read?.ok ? read.snapshot.workflow?.spec.jobs : undefined;
+  return read?.ok ? read.snapshot.workflow?.spec : undefined;
 }
 
-async function jobsOfToday(client: Client, run: WorkflowRun): Promise<Jobs | undefined> {
+async function currentWorkflow(client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> {
   const name = run.spec.workflowRef?.name;
   if (name === undefined) return undefined;
-  return (await orNothing(client.of(workflows).get({ name, namespace: run.metadata.namespace })))?.spec.jobs;
+  return (await orNothing(client.of(workflows).get({ name, namespace: run.metadata.namespace })))?.spec;
 }
 
 /** What may not be read, or is there no more, is missing in the picture and no reason to show none. */

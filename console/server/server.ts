@@ -9,11 +9,13 @@ import { addActionRoutes } from "./action-routes.ts";
 import { addArtifactRoutes } from "./artifact-routes.ts";
 import type { Assets } from "./assets.ts";
 import { authenticator } from "./authentication.ts";
+import { ClusterProbe } from "./cluster-probe.ts";
 import type { Authenticator } from "./door.ts";
 import { Live, statusOf } from "./live.ts";
 import { LoginCookies } from "./login-cookies.ts";
 import { addObjectRoutes } from "./object-routes.ts";
 import { requireIntent, requireLocalHost, requireSameOrigin, securityHeaders } from "./page-rules.ts";
+import { addReportRoutes } from "./report-routes.ts";
 import { addSessionRoutes, type Introduction } from "./session-routes.ts";
 import { SharedWatches } from "./shared-watches.ts";
 import type { SingleSignOn } from "./single-sign-on.ts";
@@ -108,7 +110,9 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   addActionRoutes(app, callerOf, options);
   addStartRoutes(app, callerOf);
   addArtifactRoutes(app, callerOf, { ...options, limits });
+  addReportRoutes(app, callerOf, { ...options, limits });
 
+  const probe = new ClusterProbe(clock);
   const watches = new SharedWatches(options);
   await app.listen({ port: options.port, host: options.host });
   const sockets = serveSockets(app.server, {
@@ -119,7 +123,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
       requireSameOrigin(request.headers);
       const caller = await callerOf(request);
       limits.hold("stream", caller, request.socket);
-      return (page) => new Live(page, { caller, watches, clock, random: options.random, logger });
+      return (page) => new Live(page, { caller, watches, probe, clock, random: options.random, logger });
     },
   });
   return {

@@ -43,7 +43,7 @@ export class SharedWatches {
    */
   async join(client: Client, selection: Selection, onChanges: (changes: Changes) => void): Promise<Cancel> {
     await requirePermissions(client, permissionsFor(selection));
-    const key = JSON.stringify(selection, Object.keys(selection).sort());
+    const key = selectionKey(selection);
     const existing = this.#watches.get(key);
     if (existing !== undefined) return existing.add(client, onChanges);
     const watch = new SharedWatch(selection, this.#deps, () => this.#watches.delete(key));
@@ -51,6 +51,11 @@ export class SharedWatches {
     const leave = watch.add(client, onChanges);
     watch.start();
     return leave;
+  }
+
+  /** Whether the watch of a selection has lost its connection to the API server and is waiting to reconnect. */
+  isInterrupted(selection: Selection): boolean {
+    return this.#watches.get(selectionKey(selection))?.isInterrupted ?? false;
   }
 
   /** Upstream watches that are open. */
@@ -62,6 +67,8 @@ export class SharedWatches {
     for (const watch of [...this.#watches.values()]) watch.end();
   }
 }
+
+const selectionKey = (selection: Selection) => JSON.stringify(selection, Object.keys(selection).sort());
 
 class SharedWatch {
   readonly #selection: Selection;
@@ -79,15 +86,20 @@ class SharedWatch {
     this.#selection = selection;
     this.#deps = deps;
     this.#onEnd = onEnd;
-    const { resource, namespace, name, labelSelector, fieldSelector } = selection;
+    const { resource, namespace, name, labelSelector, fieldSelector, detail } = selection;
     const fields = [name && `metadata.name=${name}`, fieldSelector].filter(Boolean).join(",");
     this.#informer = createInformer(createClient(this.#relay), resourceOf(resource), {
       ...deps,
       namespace,
       labelSelector,
       fieldSelector: fields || undefined,
-      transform: (object) => (name === undefined ? shown(resource, object) : object),
+      transform: (object) => (name === undefined && detail !== "full" ? shown(resource, object) : object),
     });
+  }
+
+  get isInterrupted(): boolean {
+    const { watching, failures } = this.#informer.stats();
+    return !watching && failures > 0;
   }
 
   /** Call this after adding the first viewer, whose permissions the first list needs. */

@@ -30,7 +30,7 @@ export function addSingleSignOnRoutes(app: FastifyInstance, deps: Deps): void {
   app.get(
     "/api/logins",
     { config: { anonymous: true } },
-    async (): Promise<Logins> => ({ singleSignOn: singleSignOn !== undefined }),
+    async (): Promise<Logins> => ({ singleSignOn: singleSignOn !== undefined, ...(door.own && { linkOnly: true }) }),
   );
   if (singleSignOn === undefined) return;
   const refresher = new TokenRefresher((refreshToken) => singleSignOn.refresh(refreshToken), clock);

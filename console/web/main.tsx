@@ -1,11 +1,10 @@
 import { render } from "preact";
 import { useEffect } from "preact/hooks";
 import { LocationProvider, Route, Router, useLocation } from "preact-iso";
-import { connected } from "./live/connection.ts";
-import { begin, session } from "./live/session.ts";
+import { begin, session, sessionError } from "./live/session.ts";
 import { listPath } from "./model/paths.ts";
 import type { View } from "./model/views.ts";
-import { Login } from "./pages/login.tsx";
+import { Login, Unavailable } from "./pages/login.tsx";
 import { RunPage } from "./pages/run.tsx";
 import { Runs } from "./pages/runs.tsx";
 import { RuntimePage } from "./pages/runtime.tsx";
@@ -16,10 +15,12 @@ import { WorkflowRuns } from "./pages/workflow-runs.tsx";
 import { Workflows } from "./pages/workflows.tsx";
 import { WorkspacePage } from "./pages/workspace.tsx";
 import { Workspaces } from "./pages/workspaces.tsx";
+import { OutageBanner } from "./parts/outage-banner.tsx";
 import { Top } from "./parts/top.tsx";
 
 function App() {
   const who = session.value;
+  if (!who && sessionError.value !== undefined) return <Unavailable reason={sessionError.value} />;
   if (who === undefined) return null;
   if (who === null) return <Login />;
   return (
@@ -28,11 +29,7 @@ function App() {
         Skip to main content
       </a>
       <Top session={who} />
-      {!connected.value && (
-        <p class="notice away" role="status">
-          The connection was lost, so this page may be out of date. Reconnecting…
-        </p>
-      )}
+      <OutageBanner />
       <Router>
         <Route path="/ns/:namespace/workflowruns/:name/:job?/:step?" component={WorkflowRunPage} />
         <Route path="/ns/:namespace/workflows/:name" component={WorkflowPage} />

@@ -99,13 +99,13 @@ test("a log of 100,000 lines is searched, has colors and links to its lines, and
   await page.context().close();
 });
 
-test("after a restart of the console the page says so, and its new link leads on", async () => {
+test("after a restart, the local console asks for its new link instead of a token, and then continues", async () => {
   const page = await world.open("/ns/default/runtimes/bash");
   await page.getByText("1 of 1 Pods ready").waitFor();
   await world.restartConsole();
-  await page.getByText("Your login has expired").waitFor();
-  await page.getByLabel("Token").fill(new URL(world.console.link).hash.replace("#key=", ""));
-  await page.getByRole("button", { name: "Log in" }).click();
+  await page.getByText("open the latest link that krt console printed").waitFor();
+  expect(await page.getByText(/token/i).count()).toBe(0);
+  await (await page.context().newPage()).goto(world.console.link);
   await page.getByText("1 of 1 Pods ready").waitFor();
   await page.context().close();
 });

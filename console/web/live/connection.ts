@@ -1,6 +1,13 @@
 import { signal } from "@preact/signals";
-import { type Ask, type LogTopic, loginExpiredCode, type Selection, type ServerMessage } from "#console/protocol.ts";
-import { after } from "../browser/clock.ts";
+import {
+  type Ask,
+  heartbeatId,
+  type LogTopic,
+  loginExpiredCode,
+  type Selection,
+  type ServerMessage,
+} from "#console/protocol.ts";
+import { after, now } from "../browser/clock.ts";
 import { checkSession, session } from "./session.ts";
 
 /** Pauses before the connection is made again, in milliseconds: doubled from the first to the longest. */
@@ -18,8 +25,24 @@ interface Topic {
   again(): void;
 }
 
-/** Whether what is shown is up to date. */
-export const connected = signal(true);
+/** The server sends a heartbeat every few seconds. After this much silence the connection is considered lost, in milliseconds. */
+const silenceMs = 30_000;
+
+export interface Outage {
+  /** What the page cannot reach. */
+  readonly of: "console" | "cluster";
+  /** When the page was last known to be up to date, in milliseconds since the epoch. */
+  readonly since: number;
+}
+
+/** Set while the page receives no updates, so that what it shows may be out of date. */
+export const outage = signal<Outage | undefined>(undefined);
+let lastCurrent = now();
+
+function reportOutage(of: Outage["of"] | undefined): void {
+  if (of === undefined) lastCurrent = now();
+  if (outage.value?.of !== of) outage.value = of && { of, since: lastCurrent };
+}
 
 const topics = new Map<number, Topic>();
 let socket: WebSocket | undefined;
@@ -68,15 +91,27 @@ function connect(): void {
   const next = new WebSocket(`${location.origin.replace(/^http/, "ws")}/api/live`);
   socket = next;
   let wasOpen = false;
+  let cancelSilence = () => {};
+  const expectHeartbeat = () => {
+    cancelSilence();
+    cancelSilence = after(silenceMs, () => {
+      next.close();
+      // The close event would wait for a handshake with a server that does not respond.
+      onClose();
+    });
+  };
   next.onopen = () => {
     wasOpen = true;
     failures = 0;
-    connected.value = true;
+    expectHeartbeat();
+    if (outage.value?.of !== "cluster") reportOutage(undefined);
     for (const id of topics.keys()) resume(id);
   };
   next.onmessage = ({ data }) => {
     if (socket !== next) return;
     const serverMessage = JSON.parse(String(data)) as ServerMessage;
+    expectHeartbeat();
+    if (serverMessage.id === heartbeatId) return reportOutage(serverMessage.current ? undefined : "cluster");
     const topic = topics.get(serverMessage.id);
     if (serverMessage.error?.code === 401) {
       void checkSession();
@@ -86,13 +121,15 @@ function connect(): void {
     } else if (serverMessage.error !== undefined || serverMessage.end) topics.delete(serverMessage.id);
     topic?.onMessage(serverMessage);
   };
-  next.onclose = ({ code }) => {
+  next.onclose = ({ code }) => onClose(code);
+  const onClose = (code?: number) => {
+    cancelSilence();
     if (socket !== next) return;
     if (code === loginExpiredCode) return void reconnect(next);
     socket = undefined;
     if (topics.size === 0) return;
     failures++;
-    connected.value = false;
+    reportOutage("console");
     // A server that turns the connection away may not know us any more.
     if (!wasOpen) void checkSession();
     const pauseMs = Math.min(longestPauseMs, firstPauseMs * 2 ** (failures - 1));

@@ -11,6 +11,9 @@ export const session = signal<SessionInfo | null | undefined>(undefined);
 /** Explains why the user was logged out, if there is a specific reason. */
 export const logoutMessage = signal<string | undefined>(undefined);
 
+/** Why the last check of the login failed, if the reason was an outage of the console or the cluster. */
+export const sessionError = signal<string | undefined>(undefined);
+
 /** The shortest pause between two attempts to refresh the token, in milliseconds. */
 const refreshPauseMs = 5000;
 
@@ -30,12 +33,16 @@ async function check(): Promise<void> {
   try {
     const info = await currentSession();
     session.value = info;
+    sessionError.value = undefined;
     if (info.refreshInMs !== undefined) cancelCheck = after(Math.max(info.refreshInMs, refreshPauseMs), checkSession);
   } catch (error) {
     if (isUnauthorized(error)) endSession(expiryMessage());
     else if (error instanceof RefusedError && error.refusal.code === 413) endSession(ssoTroubles["too-large"]);
-    // An outage of the console or of the identity provider does not log anyone out.
-    else cancelCheck = after(refreshPauseMs, checkSession);
+    else {
+      // An outage of the console, the cluster or the identity provider does not log anyone out.
+      sessionError.value = errorMessage(error);
+      cancelCheck = after(refreshPauseMs, checkSession);
+    }
   }
 }
 
@@ -63,12 +70,13 @@ const isUnauthorized = (error: unknown): error is RefusedError =>
 
 const expiryMessage = (): string =>
   session.value?.own
-    ? "Your login has expired. Open the link that krt console printed again."
+    ? "The console was restarted, or your login has expired."
     : "Your login has expired. Log in again to continue on this page.";
 
 function endSession(why: string | undefined): void {
   cancelCheck();
   if (session.value) logoutMessage.value = why;
+  sessionError.value = undefined;
   session.value = null;
 }
 
@@ -123,7 +131,6 @@ export async function begin(): Promise<void> {
     logoutMessage.value = ssoTroubles[loginError];
   }
   await checkSession();
-  if (session.value === undefined) session.value = null;
 }
 
 onUnauthorized(checkSession);

@@ -12,7 +12,7 @@ const looks: Readonly<Record<string, Look>> = {
   Queued: "waiting",
   Scheduled: "waiting",
   Running: "running",
-  Ready: "running",
+  Ready: "good",
   Finalizing: "running",
   Suspended: "paused",
   Stopping: "ending",
@@ -22,8 +22,16 @@ const looks: Readonly<Record<string, Look>> = {
   Timeout: "bad",
   Lost: "bad",
   Cancelled: "left",
+  Stopped: "left",
+  Terminated: "left",
   Skipped: "left",
   Released: "left",
 } satisfies Record<AnyPhase, Look> & Record<string, Look>;
 
 export const lookOf = (phase: string): Look => looks[phase] ?? "waiting";
+
+/** Returns the word for the state of a WorkflowRun. The API stores a run that someone stopped as `Failed`, with a reason. */
+export function runOutcome(status: { readonly phase: string; readonly reason?: string } | undefined): string {
+  const { phase = "Pending", reason } = status ?? {};
+  return phase === "Failed" && (reason === "Stopped" || reason === "Terminated") ? reason : phase;
+}

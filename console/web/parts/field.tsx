@@ -27,7 +27,13 @@ export function Field({ name, description, options, preset, required = false, is
           inputMode={isNumber ? "decimal" : "text"}
         />
       ) : (
-        <select id={id} name={name}>
+        <select id={id} name={name} required={required && !options.includes("")}>
+          {/* Browsers select the first option, which the user has not chosen. */}
+          {!options.includes(preset) && (
+            <option value="" selected>
+              Select a value
+            </option>
+          )}
           {options.map((option) => (
             <option key={option} selected={option === preset}>
               {option}

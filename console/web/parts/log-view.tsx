@@ -1,5 +1,6 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { LogTopic } from "#console/protocol.ts";
+import { outage } from "../live/connection.ts";
 import { type LogLine, useLog } from "../live/log.ts";
 import { piecesOf, plainText } from "../model/ansi.ts";
 import { ErrorMessage } from "./error-message.tsx";
@@ -85,7 +86,7 @@ export function LogView({ topic, line, onLine }: Props) {
           {search === ""
             ? `${log.lines.length} line${log.lines.length === 1 ? "" : "s"}`
             : `${found.length === 0 ? 0 : at + 1} of ${found.length}`}
-          {!log.ended && log.error === undefined && " · live"}
+          {!log.ended && log.error === undefined && outage.value === undefined && " · live"}
         </span>
       </div>
       {log.error !== undefined && <ErrorMessage error={log.error} />}

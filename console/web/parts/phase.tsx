@@ -1,3 +1,4 @@
+import { outage } from "../live/connection.ts";
 import { lookOf } from "../model/phases.ts";
 
 const shapes = {
@@ -46,7 +47,7 @@ export function PhaseSign({ phase, silent = false }: { readonly phase: string; r
   const look = lookOf(phase);
   return (
     <svg
-      class={`sign ${look}${look === "running" ? " spin" : ""}`}
+      class={`sign ${look}${look === "running" && outage.value === undefined ? " spin" : ""}`}
       viewBox="0 0 16 16"
       {...(silent ? { "aria-hidden": true } : { role: "img" })}
     >
@@ -56,10 +57,20 @@ export function PhaseSign({ phase, silent = false }: { readonly phase: string; r
   );
 }
 
-/** Sign and name. */
+/** The sign and the name of a phase. During an outage, a phase that may have changed since is marked as the last known phase. */
 export function Phase({ phase }: { readonly phase: string }) {
+  const look = lookOf(phase);
+  const isFinal = (look === "good" && phase !== "Ready") || look === "bad" || look === "left";
+  if (outage.value !== undefined && !isFinal) {
+    return (
+      <span class="phase waiting">
+        <PhaseSign phase="Unknown" silent />
+        Unknown (was {phase})
+      </span>
+    );
+  }
   return (
-    <span class={`phase ${lookOf(phase)}`}>
+    <span class={`phase ${look}`}>
       <PhaseSign phase={phase} silent />
       {phase}
     </span>

@@ -1,4 +1,5 @@
 import { ticking } from "../browser/clock.ts";
+import { outage } from "../live/connection.ts";
 import { ago, lasted } from "../model/times.ts";
 
 interface MomentProps {
@@ -28,6 +29,9 @@ export function At({ time }: MomentProps) {
   );
 }
 
+/** Returns the current time. During an outage the time stops, because work that was running may have finished since. */
+export const lastKnownTime = (): number => outage.value?.since ?? ticking.value;
+
 interface Times {
   readonly startTime?: string;
   readonly completionTime?: string;
@@ -37,5 +41,5 @@ interface Times {
 export function Duration({ of }: { readonly of: Times | undefined }) {
   if (of?.startTime === undefined) return null;
   // What has ended does not change any more, and is not drawn again each second.
-  return <span class="time">{lasted(of, of.completionTime === undefined ? ticking.value : 0)}</span>;
+  return <span class="time">{lasted(of, of.completionTime === undefined ? lastKnownTime() : 0)}</span>;
 }

@@ -1,0 +1,38 @@
+import type { FastifyInstance } from "fastify";
+import type { Clock, Random } from "#kube/ports.ts";
+import { failure, StatusError } from "#kube/transport.ts";
+import { createLogs } from "#sdk/logs/logs.ts";
+import { readLogReport } from "#sdk/workflows/read-report.ts";
+import type { CallerOf } from "./authentication.ts";
+import type { UserLimits } from "./user-limits.ts";
+
+/** How long the server reads a log for one report, in milliseconds. */
+const timeoutMs = 60_000;
+
+interface Deps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly limits: UserLimits;
+}
+
+/** Serves the annotations, errors and summary of a step, so that the page does not have to download every log. */
+export function addReportRoutes(app: FastifyInstance, callerOf: CallerOf, { clock, random, limits }: Deps): void {
+  app.get<{ Params: Record<"namespace" | "runName" | "attempt", string> }>(
+    "/api/report/:namespace/:runName/:attempt",
+    async (request, reply) => {
+      const caller = await callerOf(request);
+      const { namespace, runName, attempt } = request.params;
+      if (!/^[1-9]\d{0,5}$/.test(attempt))
+        throw new StatusError(failure(400, "BadRequest", `the attempt must be a positive number, not "${attempt}"`));
+      limits.hold("stream", caller, reply.raw);
+      const reading = new AbortController();
+      const cancelTimer = clock.after(timeoutMs, () => reading.abort());
+      reply.raw.once("close", () => reading.abort());
+      const logs = createLogs({ transport: caller.client.transport, clock, random });
+      const asked = { namespace, runName, attempt: Number(attempt) };
+      const report = await readLogReport(logs, asked, reading.signal).finally(cancelTimer);
+      if (!reading.signal.aborted) return report;
+      throw new StatusError(failure(504, "Timeout", `could not read the log within ${timeoutMs / 1000} seconds`));
+    },
+  );
+}
