@@ -8,7 +8,7 @@ import { describe } from "#machines/lib/describe.ts";
 import { renderAll, testsOf } from "./statecharts.ts";
 
 const root = join(import.meta.dirname, "..");
-const files = renderAll();
+const files = await renderAll();
 
 test.each([...files])("%s matches the machines (run npm run statecharts)", (path, text) => {
   expect(readFileSync(join(root, path), "utf8")).toBe(text);
@@ -22,7 +22,7 @@ test.each(lifecycles)(
   "the page of $name has diagram, writers, every reason with its meaning, and tests",
   ({ name, machine }) => {
     const page = files.get(`docs/statecharts/${name}.md`) ?? "";
-    expect(page).toContain("```mermaid\nstateDiagram-v2");
+    expect(page).toContain(`](${name}.svg)`);
     for (const heading of ["States", "Transitions", "Allowed phase changes", "Reasons", "Tests"]) {
       expect(page).toContain(`\n## ${heading}\n`);
     }
@@ -32,7 +32,7 @@ test.each(lifecycles)(
   },
 );
 
-test("a chart that changes makes its page stale", () => {
+test("a chart that changes makes its page stale", async () => {
   const run = lifecycles.find(({ name }) => name === "run");
   if (run === undefined) throw new RangeError("run");
   const config = run.machine.config as { states: Record<string, { description?: string }> };
@@ -40,12 +40,12 @@ test("a chart that changes makes its page stale", () => {
   const other = createMachine({ ...config, states } as Parameters<typeof createMachine>[0]).provide(
     run.machine.implementations as Parameters<typeof run.machine.provide>[0],
   );
-  const changed = renderAll([{ ...run, machine: other }]).get("docs/statecharts/run.md");
+  const changed = (await renderAll([{ ...run, machine: other }])).get("docs/statecharts/run.md");
   expect(changed).toContain("Sleeps.");
   expect(changed).not.toBe(files.get("docs/statecharts/run.md"));
 });
 
 test("a removed statechart leaves no page behind", () => {
   const found = readdirSync(join(root, "docs/statecharts")).map((name) => `docs/statecharts/${name}`);
-  expect(found.sort()).toEqual([...files.keys()].sort());
+  expect(found.sort()).toEqual([...files.keys()].filter((path) => path.startsWith("docs/")).sort());
 });

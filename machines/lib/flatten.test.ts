@@ -6,9 +6,11 @@ test("a state has the transitions of all its parents, and of no other", () => {
     on: { ALL: "B" },
     states: { parent: { on: { SOME: "B" }, states: { A: { on: { OWN: "B" } } } }, B: { tags: ["end"] } },
   };
+  const root = { name: "", description: "", events: ["ALL"] };
+  const parent = { name: "parent", description: "", events: ["SOME"] };
   expect(flatten(chart)).toEqual({
-    A: { on: { OWN: "B", SOME: "B", ALL: "B" } },
-    B: { tags: ["end"], on: { ALL: "B" } },
+    A: { on: { OWN: "B", SOME: "B", ALL: "B" }, meta: { parents: [root, parent] } },
+    B: { tags: ["end"], on: { ALL: "B" }, meta: { parents: [root] } },
   });
 });
 

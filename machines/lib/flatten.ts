@@ -1,6 +1,22 @@
 interface Node {
+  readonly description?: string | undefined;
   readonly on?: object | undefined;
   readonly states?: object | undefined;
+}
+
+/** A state that contained other states before the statechart was flattened. */
+export interface Parent {
+  /** Empty for the statechart itself. */
+  readonly name: string;
+  readonly description: string;
+  /** The events that the parent handles for all of its children. */
+  readonly events: readonly string[];
+}
+
+/** The `meta` of a flattened state. Diagrams use it to draw the original nesting. */
+export interface FlattenedMeta {
+  /** The outermost parent comes first. */
+  readonly parents: readonly Parent[];
 }
 
 /** Names of the atomic states, however deep. */
@@ -10,19 +26,21 @@ type Leaves<States> = {
 
 /**
  * Flattens nested states into atomic states that inherit their parents' transitions. A snapshot's value is then a phase, as used
- * by `status.phase`, the CRD rules and the diagrams, and a target is a plain state name.
+ * by `status.phase` and the CRD rules, and a target is a plain state name.
  * @throws RangeError if a state and its parent handle the same event, because XState would try both in turn
  */
 export function flatten<const Chart extends Node>(
   chart: Chart,
 ): Record<Leaves<Chart["states"]> & string, Record<never, never>> {
-  return Object.fromEntries(leavesOf("", chart, {})) as ReturnType<typeof flatten<Chart>>;
+  return Object.fromEntries(leavesOf("", chart, {}, [])) as ReturnType<typeof flatten<Chart>>;
 }
 
-function leavesOf(name: string, node: Node, inherited: object): [string, object][] {
-  const twice = Object.keys(node.on ?? {}).find((event) => event in inherited);
+function leavesOf(name: string, node: Node, inherited: object, parents: readonly Parent[]): [string, object][] {
+  const events = Object.keys(node.on ?? {});
+  const twice = events.find((event) => event in inherited);
   if (twice !== undefined) throw new RangeError(`${name} and its parent both handle ${twice}`);
   const on = { ...node.on, ...inherited };
-  if (node.states === undefined) return [[name, { ...node, on }]];
-  return Object.entries(node.states).flatMap(([key, child]) => leavesOf(key, child, on));
+  if (node.states === undefined) return [[name, { ...node, on, meta: { parents } satisfies FlattenedMeta }]];
+  const path = [...parents, { name, description: node.description ?? "", events }];
+  return Object.entries(node.states).flatMap(([key, child]) => leavesOf(key, child, on, path));
 }

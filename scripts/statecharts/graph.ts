@@ -1,0 +1,107 @@
+/** Decides which boxes, arrows and labels a diagram contains. `layout.ts` then decides where they go. */
+import type { StateBox, TextLine } from "#machines/lib/diagram.ts";
+import type { NestedChart, NestedTransition } from "#machines/lib/hierarchy.ts";
+
+/** The part of a statechart that a diagram shows. By default, it shows everything. */
+export interface View {
+  /** The parents whose children are hidden. */
+  readonly collapsed?: readonly string[];
+  /** Only show these transitions, and the states that they connect. */
+  readonly only?: readonly NestedTransition[];
+  /** Shorten each label to its first event and the number of other transitions. */
+  readonly brief?: boolean;
+}
+
+export type Line = Omit<TextLine, "x" | "y">;
+
+export interface GraphState {
+  readonly name: string;
+  readonly kind: StateBox["kind"];
+  readonly parent: string | undefined;
+  readonly lines: readonly Line[];
+}
+
+export interface GraphArrow {
+  readonly sources: readonly { readonly name: string; readonly transitions: readonly string[] }[];
+  readonly to: string;
+  /** The innermost parent that contains all the sources and the target. */
+  readonly parent: string | undefined;
+  /** Whether the target is declared before the sources. Such an arrow points upwards. */
+  readonly isBackward: boolean;
+  readonly lines: readonly Line[];
+}
+
+export interface Graph {
+  readonly initial: string | undefined;
+  readonly states: readonly GraphState[];
+  readonly arrows: readonly GraphArrow[];
+}
+
+/** A guard moves to a second line if the event and the guard together have more characters than this. */
+const maxLineLength = 24;
+
+export function graphOf(chart: NestedChart, { collapsed = [], only, brief = false }: View = {}): Graph {
+  const parentsOf = (name: string) => chart.states.find((state) => state.name === name)?.parents ?? [];
+  const visible = (name: string) => parentsOf(name).find((parent) => collapsed.includes(parent)) ?? name;
+  const position = (name: string) => chart.states.findIndex((state) => state.name === name);
+
+  const selected = only ?? chart.transitions;
+  const connected = new Set(selected.flatMap(({ from, to }) => [from, to, ...parentsOf(from), ...parentsOf(to)]));
+  const states = chart.states
+    .filter(({ name }) => visible(name) === name && (only === undefined || connected.has(name)))
+    .map(({ name, kind, parents }): GraphState => {
+      const internal = brief ? [] : selected.filter(({ from, moves }) => from === name && !moves);
+      const lines = [...Map.groupBy(internal, ({ event }) => event)].map(
+        ([event, group]): Line => ({ text: `↻ ${event}`, style: "internal", transitions: flatIds(group) }),
+      );
+      const isCollapsed = collapsed.includes(name);
+      const title: Line = { text: isCollapsed ? `${name} …` : name, style: "name", transitions: [] };
+      return { name, kind: isCollapsed ? "collapsed" : kind, parent: parents.at(-1), lines: [title, ...lines] };
+    });
+
+  const moving = selected
+    .map((transition) => ({ ...transition, from: visible(transition.from), to: visible(transition.to) }))
+    .filter(({ from, to, moves }) => moves && from !== to);
+  const pairs = [...Map.groupBy(moving, ({ from, to }) => `${from} ${to}`).values()];
+  // States that reach the same target with the same events share one label, even if they have no common parent.
+  const isBackward = ({ from, to }: NestedTransition) => position(to) < position(from);
+  const shared = Map.groupBy(pairs, (pair) =>
+    [...new Set(pair.map((each) => `${each.to} ${isBackward(each)} ${labelOf(each)}`))].sort().join(),
+  );
+  const arrows = [...shared.values()].flatMap((group): GraphArrow[] => {
+    const transitions = group.flat();
+    const [first] = transitions;
+    if (first === undefined) return [];
+    const sources = [...Map.groupBy(transitions, ({ from }) => from)].map(([name, own]) => ({
+      name,
+      transitions: flatIds(own),
+    }));
+    const parent = parentsOf(first.to).findLast((each) => sources.every(({ name }) => parentsOf(name).includes(each)));
+    const lines = brief ? briefLines(first, transitions) : fullLines(transitions);
+    return [{ sources, to: first.to, parent, isBackward: isBackward(first), lines }];
+  });
+  return { initial: states.find(({ name }) => name === visible(chart.initial))?.name, states, arrows };
+}
+
+const flatIds = (transitions: readonly NestedTransition[]) => transitions.flatMap((each) => each.flatIds);
+
+const labelOf = ({ event, guard }: NestedTransition) => (guard === undefined ? event : `${event} [${guard}]`);
+
+function fullLines(all: readonly NestedTransition[]): Line[] {
+  return [...Map.groupBy(all, labelOf)].flatMap(([text, group]): Line[] => {
+    const transitions = flatIds(group);
+    const { event = "", guard } = group[0] ?? {};
+    if (guard === undefined || text.length <= maxLineLength) return [{ text, style: "event", transitions }];
+    return [
+      { text: event, style: "event", transitions },
+      { text: `[${guard}]`, style: "guard", transitions },
+    ];
+  });
+}
+
+function briefLines({ event }: NestedTransition, all: readonly NestedTransition[]): Line[] {
+  const transitions = flatIds(all);
+  const others = new Set(all.map((each) => each.event)).size - 1;
+  const first: Line = { text: event, style: "event", transitions };
+  return others === 0 ? [first] : [first, { text: `and ${others} more`, style: "guard", transitions }];
+}

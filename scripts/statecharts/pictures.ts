@@ -1,0 +1,95 @@
+/** Turns a statechart into the SVG pictures of its documentation page. */
+import { readFileSync } from "node:fs";
+import { type CreateElement, type Diagram, drawDiagram, fontSize } from "#machines/lib/diagram.ts";
+import type { NestedChart } from "#machines/lib/hierarchy.ts";
+import { graphOf, type View } from "./graph.ts";
+import { layOut } from "./layout.ts";
+
+/** The width of a Markdown page on GitHub, in pixels. Wider pictures are scaled down. */
+export const pageWidth = 880;
+
+/** The smallest font size, in pixels, that a picture may have after it is scaled to the page. */
+export const minFontSize = 11;
+
+const maxWidth = (pageWidth * fontSize("event")) / minFontSize;
+
+export const diagramStyles = readFileSync(new URL("../../console/web/statechart.css", import.meta.url), "utf8");
+
+export interface Picture {
+  /** The file name, without an extension. */
+  readonly name: string;
+  readonly title: string;
+  readonly diagram: Diagram;
+}
+
+/**
+ * Returns one picture if the whole statechart is legible at the page width. Otherwise, returns an overview followed by as few
+ * detail pictures as possible. Each transition appears in exactly one detail picture.
+ * @param whole the layout of the whole statechart
+ * @throws RangeError if even the overview or a single arrow is too wide
+ */
+export async function picturesOf(chart: NestedChart, whole: Diagram): Promise<Picture[]> {
+  const { name } = chart;
+  if (whole.width <= maxWidth) return [{ name, title: `The ${name} statechart`, diagram: whole }];
+
+  const fitting = async (view: View) => {
+    const diagram = await layOut(graphOf(chart, view));
+    return diagram.width <= maxWidth ? diagram : undefined;
+  };
+  const tooWide = (part: string): never => {
+    throw new RangeError(
+      `${name}: ${part} is too wide to be legible at ${pageWidth} px; use parent states or shorter names`,
+    );
+  };
+  const collapsed = chart.states
+    .filter((state) => state.kind === "parent" && state.name !== name)
+    .map((state) => state.name);
+  const overview =
+    (await fitting({ brief: true })) ?? (await fitting({ brief: true, collapsed })) ?? tooWide("the overview");
+  const pictures = [{ name, title: `Overview of the ${name} statechart`, diagram: overview }];
+
+  const remaining = [...Map.groupBy(chart.transitions, ({ from, to }) => `${from} ${to}`).values()];
+  while (remaining.length > 0) {
+    const only = remaining.splice(0, 1).flat();
+    let diagram = (await fitting({ only })) ?? tooWide(`the transition ${only[0]?.id}`);
+    while (remaining.length > 0) {
+      const larger = await fitting({ only: [...only, ...remaining.slice(0, 1).flat()] });
+      if (larger === undefined) break;
+      diagram = larger;
+      only.push(...remaining.splice(0, 1).flat());
+    }
+    const sources = [...new Set(only.map(({ from }) => from))].join(", ");
+    const title = `Detail ${pictures.length}, with transitions from ${sources}`;
+    pictures.push({ name: `${name}.${pictures.length}`, title, diagram });
+  }
+  return pictures;
+}
+
+/** Renders a standalone SVG file. It has an opaque background, so it is also legible on a page with the opposite theme. */
+export function svgOf({ title, diagram }: Picture): string {
+  const { width, height } = diagram;
+  const root = { xmlns: "http://www.w3.org/2000/svg", class: "statechart", role: "img", width, height };
+  const children = [
+    markup("title", {}, title),
+    markup(
+      "style",
+      {},
+      diagramStyles
+        .replace(/\/\*.*?\*\//gs, "")
+        .replace(/\s+/g, " ")
+        .trim(),
+    ),
+    markup("rect", { class: "sc-background", width, height, rx: 8 }),
+    ...drawDiagram(markup, diagram),
+  ];
+  const lines = children.flatMap((child) => [child, "\n"]);
+  return `${markup("svg", { ...root, viewBox: `0 0 ${width} ${height}` }, "\n", ...lines).xml}\n`;
+}
+
+const escapeXml = (text: string) => text.replace(/[&<>"]/g, (character) => `&#${character.charCodeAt(0)};`);
+
+const markup: CreateElement<{ readonly xml: string }> = (tag, attributes, ...children) => {
+  const pairs = Object.entries(attributes).map(([key, value]) => ` ${key}="${escapeXml(String(value))}"`);
+  const content = children.map((child) => (typeof child === "string" ? escapeXml(child) : child.xml)).join("");
+  return { xml: `<${tag}${pairs.join("")}${content === "" ? "/>" : `>${content}</${tag}>`}` };
+};
