@@ -6,10 +6,12 @@ import { Argument, Command } from "commander";
 import { markdownTable } from "#machines/lib/table.ts";
 import { chartNames, huntCharts } from "./mutation/charts.ts";
 import { type Area, areaNames, type Hunt, type HuntOptions, huntCode } from "./mutation/code.ts";
+import { checkDiff } from "./mutation/diff.ts";
 import { namesOf, wholeNumber } from "./options.ts";
 
 interface MutationOptions extends HuntOptions {
   readonly in?: ReadonlySet<Area>;
+  readonly diff?: true;
 }
 
 const command = new Command("npm run test:mutation --")
@@ -19,6 +21,10 @@ const command = new Command("npm run test:mutation --")
   .option("--faults <n>", "how many are drawn from all code; those in constants are not tried", wholeNumber(), 350)
   .option("--seed <n>", "others of them", wholeNumber(), 1)
   .option("--resume <directory>", "keeps the results there, and tries again only where code or tests have changed")
+  .option(
+    "--diff",
+    "instead of running tests, check that statecharts:diff reports each mutant; --faults limits those of the source",
+  )
   .parse();
 const options = command.opts<MutationOptions>();
 const [chart] = command.processedArgs as [string | undefined];
@@ -51,6 +57,9 @@ async function huntSample(): Promise<boolean> {
   return found >= leastFound;
 }
 
-const chartsHold = options.in !== undefined || (await huntCharts(chart));
-const codeHolds = chart !== undefined || options.faults === 0 || (await huntSample());
-process.exitCode = chartsHold && codeHolds ? 0 : 1;
+if (options.diff) process.exitCode = (await checkDiff(chart, options)) ? 0 : 1;
+else {
+  const chartsHold = options.in !== undefined || (await huntCharts(chart));
+  const codeHolds = chart !== undefined || options.faults === 0 || (await huntSample());
+  process.exitCode = chartsHold && codeHolds ? 0 : 1;
+}

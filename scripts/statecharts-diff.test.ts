@@ -1,104 +1,305 @@
 import { execFileSync } from "node:child_process";
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { diffCharts } from "#machines/lib/diff.ts";
-import { chartsAt, mergeBase, report, resolve, run } from "./statecharts-diff.ts";
+import { compareStatecharts } from "./statecharts-diff/compare.ts";
+import { report } from "./statecharts-diff/report.ts";
+import { loadRevision, mergeBase, resolveCommit, type Statechart } from "./statecharts-diff/revision.ts";
+import { diffRevisions } from "./statecharts-diff.ts";
 
-/** A repository with one small chart, which changes from commit to commit. */
+const repository = join(import.meta.dirname, "..");
+
+/** A repository with one small statechart. */
+const files: Readonly<Record<string, string>> = {
+  "package.json": JSON.stringify({ type: "module", imports: { "#api/*": "./api/*" } }),
+  "api/limits.ts": `
+export const limits = { uses: 2, unrelated: 7 };
+export function isWorn(uses: number): boolean {
+  return uses >= limits.uses;
+}`,
+  "machines/lib/write.ts": readFileSync(join(repository, "machines/lib/write.ts"), "utf8"),
+  "machines/moves.ts": `
+const next = (count: number): number => (count < 0 ? next(0) : count + 1);
+export const count = (status) => ({ ...status, uses: next(status.uses) });
+export const note = (status, { why: next }) => ({ ...status, why: next });
+export const unused = () => "unused";`,
+  "machines/index.ts": `
+import { emit, setup } from "xstate";
+import { isWorn } from "#api/limits.ts";
+import { write } from "./lib/write.ts";
+import * as moves from "./moves.ts";
+const meta = { writer: "user" };
+const worn = { guard: "isWorn", target: "Broken", description: "It wears out.", meta };
+const surge = { guard: { type: "isAbove", params: { volts: 240 } }, target: "Off", description: "A fuse blows.", meta };
+const drop = { target: "Broken", actions: write(moves.note, { why: "dropped" }), description: "It falls.", meta };
+const machine = setup({
+  guards: { isWorn: ({ context }) => isWorn(context.status.uses), isAbove: ({ event }, { volts }) => event.volts > volts },
+  actions: { click: emit({ type: "click" }), report: emit(({ context }) => ({ type: "report", uses: context.status.uses })) },
+}).createMachine({
+  id: "light",
+  description: "A light.",
+  context: { status: { uses: 0 } },
+  initial: "Off",
+  states: {
+    Off: {
+      description: "Dark.",
+      on: { DROP: drop, PRESS: [worn, surge, { target: "On", actions: [write(moves.count), "report"], description: "It turns on.", meta }] },
+    },
+    On: { description: "Bright.", on: { DROP: drop, PRESS: { target: "Off", actions: "click", description: "It turns off.", meta } } },
+    Broken: { tags: ["terminal"], description: "Dark for good." },
+  },
+});
+export const lifecycles = [
+  { name: "light", machine, initial: () => machine.resolveState({ value: "Off", context: { status: { uses: 0 } } }) },
+];`,
+  "test/model/samples/light.ts": `
+export const walk = {
+  samples: { PRESS: [{ type: "PRESS", volts: 230 }, { type: "PRESS", volts: 250 }], DROP: [{ type: "DROP" }] },
+  essence: ({ value, context }) => [value, Math.min(context.status.uses, 5)],
+};`,
+};
+
 let root: string;
-const commits: Record<string, string> = {};
+let original: readonly Statechart[];
+const commits = { empty: "", first: "", second: "" };
 
 const git = (...args: string[]) => execFileSync("git", ["-C", root, ...args], { encoding: "utf8" }).trim();
 
-async function write(path: string, text: string): Promise<void> {
-  await mkdir(dirname(join(root, path)), { recursive: true });
-  await writeFile(join(root, path), text);
+type Edit = readonly [from: string, to: string];
+
+/** Writes the files with some text replaced. */
+function edit(...edits: readonly Edit[]): void {
+  for (const [from] of edits) expect(Object.values(files).join()).toContain(from);
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(
+      join(root, path),
+      edits.reduce((result, [from, to]) => result.replaceAll(from, to), text),
+    );
+  }
 }
 
-function commit(name: string): void {
+function commit(): string {
   git("add", "-A");
-  git("-c", "user.name=t", "-c", "user.email=t@example.com", "commit", "-q", "--allow-empty", "-m", name);
-  commits[name] = git("rev-parse", "HEAD");
+  git("-c", "user.name=t", "-c", "user.email=t@example.com", "commit", "-q", "--allow-empty", "-m", "commit");
+  return git("rev-parse", "HEAD");
 }
 
-const chart = (pause: string) => `
-import { setup } from "xstate";
-import { writer } from "#api/writer.ts";
-const meta = { writer };
-const machine = setup({ guards: { isDue: () => true } }).createMachine({
-  id: "light",
-  description: "A light.",
-  initial: "Off",
-  states: {
-    Off: { description: "Dark.", on: { SWITCH: { target: "On", guard: "isDue", description: "It goes on.", meta } } },
-    On: { description: "Bright.", on: { ${pause} SWITCH: { target: "Off", description: "It goes off.", meta } } },
-  },
-});
-export const lifecycles: readonly { name: string; machine: typeof machine }[] = [{ name: "light", machine }];
-`;
+function load(directory: string, ref?: string): readonly Statechart[] {
+  const revision = loadRevision(directory, ref);
+  revision.close();
+  return revision.statecharts;
+}
 
-beforeAll(async () => {
-  root = await mkdtemp(join(tmpdir(), "charts-"));
+function reportOn(...edits: readonly Edit[]): string {
+  edit(...edits);
+  return report(compareStatecharts(original, load(root)), "main");
+}
+
+const headings = (text: string) => text.match(/(?<=^### ).*/gm) ?? [];
+
+beforeAll(() => {
+  root = mkdtempSync(join(tmpdir(), "statecharts-test-"));
   git("init", "-q", "-b", "main");
-  await write("readme", "nothing yet");
-  commit("empty");
-  await write("package.json", JSON.stringify({ type: "module", imports: { "#api/*": "./api/*" } }));
-  await write("api/writer.ts", 'export const writer = "user";');
-  await write("machines/index.ts", chart(""));
-  commit("first");
+  commits.empty = commit();
+  edit();
+  commits.first = commit();
   git("switch", "-q", "-c", "work");
-  await write("api/writer.ts", 'export const writer = "controller";');
-  await write("machines/index.ts", chart('BREAK: { target: "Off", description: "It is broken.", meta },'));
-  commit("second");
-  await write("machines/index.ts", "export const lifecycles = nowhere;");
-  commit("broken");
+  edit(["uses: 2", "uses: 1"]);
+  commits.second = commit();
+  original = load(root, "main");
 });
 
-afterAll(() => rm(root, { recursive: true, force: true }));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-test("the charts of another commit are loaded with the sources that they had", async () => {
-  const [light] = await chartsAt(root, commits.first ?? "");
-  expect(light?.transitions.map(({ id, writers }) => [id, ...writers])).toEqual([
-    ["Off SWITCH", "user"],
-    ["On SWITCH", "user"],
-  ]);
+const pressInOn = "Changed transition `PRESS` in `On`";
+const pressInOff = "Changed transition `PRESS` in `Off`";
+
+const changes: Record<string, { edits: Edit[]; headings: string[]; shows: string[] }> = {
+  "a target": {
+    edits: [['target: "Off", actions', 'target: "Broken", actions']],
+    headings: [pressInOn],
+    shows: ["| target | `Off` | `Broken` |", "| state | `Off` | `Broken` |", '-.->|"− PRESS"|', '==>|"+ PRESS"|'],
+  },
+  "a removed guard": {
+    edits: [['guard: "isWorn", ', ""]],
+    headings: [pressInOff],
+    shows: ["| guard | `isWorn` | none |", "| state | `On` | `Broken` |"],
+  },
+  "the parameters of a guard": {
+    edits: [["volts: 240", "volts: 220"]],
+    headings: ["Changed transition `PRESS [isAbove]` in `Off`"],
+    shows: ["| guard parameters | `{ volts: 240 }` | `{ volts: 220 }` |", '1. `PRESS` `{"volts":230}`\n\n'],
+  },
+  "a replaced action": {
+    edits: [["write(moves.count)", "write(moves.note)"]],
+    headings: [pressInOff],
+    shows: ["| actions | `write(count)`, `report` | `write(note)`, `report` |", "| `status.uses` | `1` | `0` |"],
+  },
+  "the arguments of an action that two states share": {
+    edits: [['"dropped"', '"a|`b`"']],
+    headings: ["Changed transition `DROP` in `Off`, `On`"],
+    shows: ['| `status.why` | `"dropped"` | `` "a\\|`b`" `` |'],
+  },
+  "both the arguments and the body of an action": {
+    edits: [
+      ['"dropped"', '"fell"'],
+      ["why: next });", "cause: next });"],
+    ],
+    headings: ["Changed transition `DROP` in `Off`, `On`", "Changed function `note`"],
+    shows: ["The last event also runs another change"],
+  },
+  "the order of actions": {
+    edits: [['[write(moves.count), "report"]', '["report", write(moves.count)]']],
+    headings: [pressInOff],
+    shows: ['| effects | `[{"type":"report","uses":1}]` | `[{"type":"report","uses":0}]` |'],
+  },
+  "the order of branches": {
+    edits: [["[worn, surge,", "[surge, worn,"]],
+    headings: ["Changed transition `PRESS [isAbove]` in `Off`", "Changed transition `PRESS [isWorn]` in `Off`"],
+    shows: ["| order | branch 2 of 3 | branch 1 of 3 |", '5. `PRESS` `{"volts":250}`\n\n'],
+  },
+  "a removed branch": {
+    edits: [["[worn, surge,", "[surge,"]],
+    headings: ["Removed transition `PRESS [isWorn]` in `Off`"],
+    shows: ["Was defined at `machines/index.ts:7`", "| state | `Broken` | `On` |"],
+  },
+  "a removed effect": {
+    edits: [['actions: "click", ', ""]],
+    headings: [pressInOn],
+    shows: ["| effects | `click` | none |", '| effects | `[{"type":"click"}]` | none |'],
+  },
+  "the payload of an effect": {
+    edits: [['type: "report", uses', 'type: "report", total']],
+    headings: ["Changed function `report`"],
+    shows: ['`[{"type":"report","total":1}]`'],
+  },
+  "a writer": {
+    edits: [['turns off.", meta', 'turns off.", meta: { writer: "agent" }']],
+    headings: [pressInOn],
+    shows: ["| writers | `user` | `agent` |", "**No example.** Only metadata changed"],
+  },
+  "a function that a guard calls in another folder": {
+    edits: [["uses >= limits", "uses > limits"]],
+    headings: ["Changed function `isWorn`"],
+    shows: [
+      "Defined at `api/limits.ts:3`. Used by the guard of `PRESS` in `Off`.",
+      "-   return uses >= limits.uses;\n+   return uses > limits.uses;",
+      '5. `PRESS` `{"volts":230}`\n\n',
+    ],
+  },
+  "a constant": {
+    edits: [["uses: 2", "uses: 1"]],
+    headings: ["Changed value `limits.uses`"],
+    shows: ["Read at `api/limits.ts:3`", "- 2\n+ 1", '3. `PRESS` `{"volts":230}`\n\n', "| state | `On` | `Broken` |"],
+  },
+  "a private recursive helper, but not in a function whose parameter has the same name": {
+    edits: [["count + 1", "count + 2"]],
+    headings: ["Changed function `next`"],
+    shows: ["Used by `PRESS` in `Off`.\n", "| `status.uses` | `1` | `2` |"],
+  },
+  "an action that throws": {
+    edits: [["why: next });", "why: next.a.b });"]],
+    headings: ["Changed function `note`"],
+    shows: ['| error | none | `"TypeError'],
+  },
+  "a new state": {
+    edits: [
+      ['target: "Off", actions', 'target: "Dim", actions'],
+      ["Broken: {", 'Dim: { description: "Fading.", on: { DROP: drop } }, Broken: {'],
+    ],
+    headings: ["Added state `Dim`", pressInOn, "Added transition `DROP` in `Dim`"],
+    shows: ["| state | `Off` | `Dim` |", "6. `DROP`\n\n", '("+ Dim")'],
+  },
+  "a terminal tag": {
+    edits: [['tags: ["terminal"], ', ""]],
+    headings: ["Changed state `Broken`"],
+    shows: ['| tags | `["terminal"]` | `[]` |'],
+  },
+  "the initial snapshot": {
+    edits: [['value: "Off"', 'value: "On"']],
+    headings: ["Changed value `initial snapshot`"],
+    shows: ["Before the first event", "| state | `Off` | `On` |"],
+  },
+  "a description": {
+    edits: [["It falls.", "It is dropped."]],
+    headings: [],
+    shows: ["1 reworded description", "| It falls. | It is dropped. |"],
+  },
+};
+
+test.each(Object.entries(changes))("reports %s", (_, want) => {
+  const text = reportOn(...want.edits);
+  expect(headings(text)).toEqual(want.headings);
+  for (const part of want.shows) expect(text).toContain(part);
 });
 
-test("what changed between two commits is a table and one drawing", async () => {
-  const [before, after] = [await chartsAt(root, commits.first ?? ""), await chartsAt(root, commits.second ?? "")];
-  const text = report(diffCharts(before, after), "main");
-  expect(text).toContain("# Statecharts since main");
-  expect(text).toContain("| light | added | transition | `On BREAK` |  |");
-  expect(text).toContain("| light | altered | transition | `Off SWITCH [isDue]` | writers: user -> controller |");
-  expect(text).toContain('c0_On -->|"BREAK"| c0_Off');
-  expect(text.match(/```mermaid/g)).toHaveLength(1);
+test("ignores comments, types, formatting and code that no transition uses", () => {
+  const text = reportOn(
+    [
+      "return uses >= limits.uses;",
+      "// Why.\n  type Count = number;\n  return (\n(uses as Count) /* is */ >= limits.uses\n)",
+    ],
+    ['{ why: "dropped" }', "{\n  why: 'dropped',\n}"],
+    ["({ ...status, why: next })", "({\n  ...status,\n  /** The cause. */\n  why: next,\n})"],
+    ["unrelated: 7", "unrelated: 8"],
+    ['"unused"', '"still unused"'],
+  );
+  expect(text).toBe("No statechart differs from main.\n");
 });
 
-test("a commit without charts had none", async () => {
-  const after = await chartsAt(root, commits.first ?? "");
-  const diffs = diffCharts(await chartsAt(root, commits.empty ?? ""), after);
-  expect(diffs.map(({ chart: name, differences }) => [name, differences[0]?.change])).toEqual([["light", "added"]]);
-  expect(report(diffCharts(after, after), "main")).toBe("No statechart differs from main.\n");
+test("admits that a refactoring has no example, even if another change alters its input", () => {
+  const text = reportOn(["count + 1", "count + 2"], ["why: next });", "why: next ?? next });"]);
+  expect(text.split("### ").find((section) => section.startsWith("Changed function `note`"))).toMatch(
+    /\*\*No example found.\*\* This change made no difference in \d+ sequences/,
+  );
 });
 
-test("charts that cannot be loaded, and refs that name nothing, are said to be so", async () => {
-  await expect(chartsAt(root, commits.broken ?? "")).rejects.toThrow(/cannot be loaded: [\s\S]*nowhere is not defined/);
-  expect(() => resolve(root, "nonsense")).toThrow('"nonsense" is not a commit in this repository');
-  expect(() => resolve(root, "--all")).toThrow('"--all" is not a commit in this repository');
-  await expect(run(root, undefined)).rejects.toThrow("npm run statecharts:diff -- <git-ref>");
+test("draws only the neighborhood of a change", () => {
+  const drawing = /```mermaid\n([^`]*)/.exec(reportOn(['actions: "click", ', ""]))?.[1];
+  expect(drawing?.match(/(?<=")[^"|]+(?="[|)\]])/g)).toEqual(["On", "Off", "~ PRESS", "PRESS"]);
 });
 
-test("the base of a branch is where it left the main one, of the main one the commit before, of the first one none", () => {
+test("compares two commits, regardless of the working tree", () => {
+  edit(["const meta", "nonsense; const meta"]);
+  expect(headings(diffRevisions(root, "main", "work"))).toEqual(["Changed value `limits.uses`"]);
+  expect(() => diffRevisions(root, "main")).toThrow(
+    "the statecharts of the working tree cannot be loaded: ReferenceError: nonsense is not defined",
+  );
+});
+
+test("reports whole statecharts as added or removed", () => {
+  const text = diffRevisions(root, commits.empty, "main");
+  expect(text).toContain("has no `machines/index.ts`");
+  expect(text).toContain("| `On` | `PRESS` |  | `Off` | `click` | `user` |");
+  expect(diffRevisions(root, "main", commits.empty)).toContain("- **light**: removed");
+});
+
+test.each(["nonsense", "--all"])("rejects the ref %s", (ref) => {
+  expect(() => resolveCommit(root, ref)).toThrow(`"${ref}" is not a commit in this repository`);
+});
+
+test("the merge base is where a branch left main, or on main the previous commit", () => {
   expect(mergeBase(root)).toBe(commits.first);
-  git("switch", "-q", "main");
+  git("switch", "-q", "-f", "main");
   expect(mergeBase(root)).toBe(commits.empty);
-  git("switch", "-q", "--detach", commits.empty ?? "");
-  git("branch", "-q", "-f", "main", commits.empty ?? "");
+  git("switch", "-q", "--detach", commits.empty);
+  git("branch", "-q", "-f", "main", commits.empty);
   expect(mergeBase(root)).toBeUndefined();
 });
 
-test("this repository is compared with itself", async () => {
-  expect(await run(join(import.meta.dirname, ".."), "HEAD")).toMatch(/^(No statechart differs|# Statecharts since)/);
+test("every statechart of this repository has samples and source lines, and equals a second copy of itself", () => {
+  const statecharts = load(repository);
+  expect(compareStatecharts(statecharts, load(repository))).toEqual([]);
+  for (const { name, events, transitions, sources } of statecharts) {
+    expect(events.length, name).toBeGreaterThan(0);
+    for (const { id, description } of transitions) {
+      const { file = "", line = 0 } = sources[id] ?? {};
+      const following = readFileSync(join(repository, file), "utf8")
+        .split("\n")
+        .slice(line - 1);
+      expect(following.join("\n").split("meta")[0], `${name}: ${id}`).toContain(description.slice(0, 20));
+    }
+  }
 });

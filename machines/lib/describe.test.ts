@@ -17,6 +17,17 @@ const meta: TransitionMeta = { writer: "user" };
 const description = "a sentence";
 
 const unsupported: Record<string, { machine: Parameters<typeof describe>[0]; want: string }> = {
+  "a transition outside the states": {
+    machine: base.createMachine({
+      id: "m",
+      description,
+      context: { n: 0 },
+      initial: "A",
+      states: { A: { description } },
+      on: { GO: { description, meta } },
+    }),
+    want: "m: it has transitions, actions or actors outside its states",
+  },
   "a transition without a writer": {
     machine: base.createMachine({
       id: "m",

@@ -9,13 +9,7 @@ export interface ChartModel {
   readonly states: readonly StateModel[];
   readonly transitions: readonly TransitionModel[];
   /** The guards that its transitions name. */
-  readonly guards: readonly GuardModel[];
-}
-
-export interface GuardModel {
-  readonly name: string;
-  /** The guard's source text without line breaks, used only to detect changes. It excludes the functions that the guard calls. */
-  readonly condition: string;
+  readonly guards: readonly string[];
 }
 
 export interface StateModel {
@@ -65,6 +59,12 @@ export class UnsupportedChartError extends Error {
  * unnamed guards, and transitions without description or writer.
  */
 export function describe(machine: AnyStateMachine): ChartModel {
+  const { root } = machine;
+  if (
+    root.transitions.size + root.entry.length + root.exit.length + root.invoke.length > 0 ||
+    root.always !== undefined
+  )
+    refuse(machine, "it", "has transitions, actions or actors outside its states");
   const nodes = Object.values(machine.states);
   const states = nodes.map((node) => describeState(machine, node));
   const transitions = nodes.flatMap((node) => describeTransitions(machine, node));
@@ -74,9 +74,7 @@ export function describe(machine: AnyStateMachine): ChartModel {
     initial: machine.root.initial.target[0]?.key ?? refuse(machine, "it", "has no initial state"),
     states,
     transitions,
-    guards: [...new Set(transitions.map(({ guard }) => guard))]
-      .filter((guard) => guard !== undefined)
-      .map((name) => ({ name, condition: String(machine.implementations.guards[name]).replace(/\s+/g, " ") })),
+    guards: [...new Set(transitions.flatMap(({ guard }) => guard ?? []))],
   };
 }
 

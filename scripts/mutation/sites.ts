@@ -39,21 +39,30 @@ const logger = {
   fatal: silent,
 };
 
+/** A change to a source file. Lines and columns count from 0. */
+export interface SourceMutant {
+  readonly location: { readonly start: Point; readonly end: Point };
+  readonly replacement: string;
+}
+
+/** Returns the mutants that Stryker generates for a file, except those of the excluded kinds. */
+export async function mutantsOf(file: string, excluded: readonly string[]): Promise<SourceMutant[]> {
+  const source = { name: file, mutate: true, content: readFileSync(file, "utf8") };
+  const options = { plugins: null, excludedMutations: [...excluded], ignorers: [], noHeader: true };
+  const { mutants } = await new Instrumenter(logger).instrument([source], options);
+  return mutants.filter(({ status }) => status === undefined);
+}
+
 /** All places of a file. */
 export async function placesOf(file: string): Promise<MutationSite[]> {
-  const source = { name: file, mutate: true, content: readFileSync(file, "utf8") };
-  const options = { plugins: null, excludedMutations, ignorers: [], noHeader: true };
-  const { mutants } = await new Instrumenter(logger).instrument([source], options);
-  const lines = source.content.split("\n");
-  const spans = mutants
-    .filter(({ status }) => status === undefined)
-    .map(({ location: { start, end } }) => ({
-      range: `${start.line + 1}:${start.column}-${end.line + 1}:${end.column}`,
-      text: `${lines[start.line]?.slice(0, start.column).trimStart()}\0${between(lines, start, end)}`,
-      lines: [start.line + 1, end.line + 1] as const,
-      from: start.line * maxColumns + start.column,
-      to: end.line * maxColumns + end.column,
-    }));
+  const lines = readFileSync(file, "utf8").split("\n");
+  const spans = (await mutantsOf(file, excludedMutations)).map(({ location: { start, end } }) => ({
+    range: `${start.line + 1}:${start.column}-${end.line + 1}:${end.column}`,
+    text: `${lines[start.line]?.slice(0, start.column).trimStart()}\0${between(lines, start, end)}`,
+    lines: [start.line + 1, end.line + 1] as const,
+    from: start.line * maxColumns + start.column,
+    to: end.line * maxColumns + end.column,
+  }));
   const places = spans.map(({ from, to, ...where }) => ({
     file,
     ...where,

@@ -1,0 +1,38 @@
+/** Finds the functions and constants that differ between two versions of a guard or an action. */
+import type { Code } from "./code.ts";
+
+export interface CodeChange {
+  readonly name: string;
+  readonly before: Code;
+  readonly after: Code;
+  /** The nearest function that refers to it. */
+  readonly usedIn?: Code | undefined;
+}
+
+/**
+ * Walks both versions together. It pairs code by the name that refers to it, so moving a function to another file is not a
+ * change, but importing a different function under the same name is.
+ * @param labelIsReported whether the caller already reports the labels, in which case what they show is not repeated
+ */
+export function compareCode(root: CodeChange, labelIsReported: boolean): CodeChange[] {
+  const changes: CodeChange[] = [];
+  const visited = new Map<Code, Set<Code>>();
+  const visit = ({ name: reference, before, after, usedIn }: CodeChange, isInLabel: boolean): void => {
+    const partners = visited.get(before) ?? new Set();
+    if (before === after || partners.has(after)) return;
+    const isReported = isInLabel && before.label !== after.label;
+    if (isReported && !(before.isComposite && after.isComposite)) return;
+    if (!isReported) visited.set(before, partners.add(after));
+    const name = after.name ?? reference;
+    if (!isReported && before.normalized !== after.normalized) changes.push({ name, before, after, usedIn });
+    for (const [key, used] of after.uses) {
+      const old = before.uses.get(key);
+      // An anonymous function inside a value, such as the argument of `emit`, goes by the name of the value.
+      const usedName = after.source === undefined ? name : key;
+      if (old === undefined) continue;
+      visit({ name: usedName, before: old, after: used, usedIn: after.source ? after : usedIn }, isReported);
+    }
+  };
+  visit(root, labelIsReported);
+  return changes;
+}

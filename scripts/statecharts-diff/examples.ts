@@ -1,0 +1,206 @@
+/** Runs two revisions of a statechart side by side, to find the shortest event sequence that shows each change. */
+import type { AnyEventObject, AnyMachineSnapshot } from "xstate";
+import { step } from "#machines/lib/settle.ts";
+import type { Change } from "./compare.ts";
+import type { Statechart, Transition } from "./statechart.ts";
+
+/** What one revision did with one event. */
+export interface Outcome {
+  readonly snapshot: AnyMachineSnapshot;
+  /** Absent if the event was ignored. */
+  readonly transition: Transition | undefined;
+  /** The state and the effects, then every field of the context by its path, as text. */
+  readonly result: ReadonlyMap<string, string>;
+}
+
+/** One event that both revisions handled differently, with the events that led to it. */
+export interface Difference {
+  readonly start: AnyMachineSnapshot;
+  readonly events: readonly AnyEventObject[];
+  /** Whether the revisions already differed before the last event. */
+  readonly hadDiverged: boolean;
+  readonly before: Outcome;
+  readonly after: Outcome;
+  /** The keys of the results that the last event made different. */
+  readonly keys: readonly string[];
+}
+
+export interface Example extends Difference {
+  /** Whether the last event also runs another change, which could be the cause of the difference. */
+  readonly isShared: boolean;
+}
+
+export interface Examples {
+  readonly byChange: ReadonlyMap<Change, Example>;
+  /** How many event sequences were tried in vain for the changes that have no example. */
+  readonly tried: number;
+}
+
+/** Limits the search for one statechart to a few seconds. */
+const maxSequences = 100_000;
+
+type Position = Omit<Difference, "keys">;
+
+/** Finds the shortest example for each change that has one among the sample events. */
+export function findExamples(before: Statechart, after: Statechart, changes: readonly Change[]): Examples {
+  const byChange = new Map<Change, Example>();
+  const search = differences(before, after);
+  let next = search.next();
+  for (; !next.done; next = search.next()) {
+    const difference = next.value;
+    // An example of the same length could still be clearer, but a longer one cannot.
+    const known = [...byChange.values()];
+    if (known.length === changes.length && known.every(({ events }) => events.length < difference.events.length)) break;
+    const causes = changes.filter((change) => explains(change, difference));
+    const isShared = causes.filter(({ kind }) => kind !== "state").length > 1;
+    for (const change of causes) {
+      const found = byChange.get(change);
+      const isBetter = found?.isShared && !isShared && found.events.length === difference.events.length;
+      if (found === undefined || isBetter) byChange.set(change, { ...difference, isShared });
+    }
+  }
+  return { byChange, tried: next.done ? next.value : 0 };
+}
+
+/** Whether a change can be the cause of a difference. */
+function explains({ kind, name, transitions, code }: Change, { before, after, keys, events }: Difference): boolean {
+  if (events.length === 0) return name === "initial snapshot";
+  if (kind === "state") {
+    const isEntered = [before, after].some(({ transition }) => transition?.moves && transition.to === name);
+    return isEntered && (keys.includes("state") || keys.includes("tags"));
+  }
+  // Code that no transition names directly can run in any of them.
+  if (code !== undefined && transitions.length === 0) return !name.startsWith("initial ");
+  return transitions.some((pair) => {
+    const tookBefore = pair.before !== undefined && pair.before === before.transition;
+    const tookAfter = pair.after !== undefined && pair.after === after.transition;
+    // A guard only decides whether its branch is taken.
+    return code?.isOnlyInGuards ? tookBefore !== tookAfter : tookBefore || tookAfter;
+  });
+}
+
+/**
+ * Yields the differences in a breadth-first search, and returns the number of sequences that it tried. It first explores
+ * everything that the revisions agree on, so that one change does not obscure the example of another.
+ */
+export function* differences(before: Statechart, after: Statechart): Generator<Difference, number> {
+  // The old samples only fill gaps, because the new code may not understand the old shape of an event.
+  const events = [
+    ...after.events,
+    ...before.events.filter((old) => !after.events.some(({ type }) => type === old.type)),
+  ];
+  const agreed: Position[] = [];
+  const diverged: Position[] = [];
+  const seen = new Set<string>();
+  const enqueue = (position: Position) => {
+    const key = [position.hadDiverged, keyOf(before, position.before), keyOf(after, position.after)].join();
+    if (seen.size < seen.add(key).size) (position.hadDiverged ? diverged : agreed).push(position);
+  };
+  for (const [index, start] of after.starts.entries()) {
+    const old = index === 0 ? before.starts[0] : translate(start, before);
+    if (old === undefined) continue;
+    const position = { start, events: [], hadDiverged: false, before: outcomeOf(old), after: outcomeOf(start) };
+    const keys = differingKeys(position.before, position.after);
+    if (keys.length > 0 && index === 0) yield { ...position, keys };
+    enqueue({ ...position, hadDiverged: keys.length > 0 });
+  }
+  let tried = 0;
+  for (const queue of [agreed, diverged]) {
+    for (const from of queue) {
+      for (const event of events) {
+        if (tried === maxSequences) return tried;
+        tried++;
+        const outcomes = {
+          before: apply(before, from.before.snapshot, event),
+          after: apply(after, from.after.snapshot, event),
+        };
+        if (outcomes.before === undefined && outcomes.after === undefined) continue;
+        const position = {
+          ...from,
+          events: [...from.events, event],
+          before: outcomes.before ?? outcomeOf(from.before.snapshot),
+          after: outcomes.after ?? outcomeOf(from.after.snapshot),
+        };
+        const differing = differingKeys(position.before, position.after);
+        const keys = from.hadDiverged ? causedBy(event, [before, after], from, differing) : differing;
+        if (keys.length > 0) yield { ...position, keys };
+        enqueue({ ...position, hadDiverged: from.hadDiverged || differing.length > 0 });
+      }
+    }
+  }
+  return tried;
+}
+
+/**
+ * Selects the keys that differ because of an event, and not because of an earlier difference. To tell them apart, it sends the
+ * event to both revisions in the same snapshot.
+ */
+function causedBy(
+  event: AnyEventObject,
+  statecharts: readonly Statechart[],
+  { before, after }: Position,
+  keys: readonly string[],
+): string[] {
+  if (keys.length === 0) return [];
+  const caused = [before, after].flatMap(({ snapshot }) => {
+    const unchanged = outcomeOf(snapshot);
+    const [old = unchanged, current = unchanged] = statecharts.map((statechart) => {
+      const same = translate(snapshot, statechart);
+      return same && apply(statechart, same, event);
+    });
+    return differingKeys(old, current);
+  });
+  return keys.filter((key) => caused.includes(key));
+}
+
+/** Restores a snapshot of one revision in another, if the other has its state. */
+function translate({ value, context }: AnyMachineSnapshot, { machine }: Statechart): AnyMachineSnapshot | undefined {
+  return String(value) in machine.states ? machine.resolveState({ value, context }) : undefined;
+}
+
+function keyOf({ essence }: Statechart, { snapshot }: Outcome): string {
+  try {
+    return JSON.stringify([snapshot.value, essence(snapshot)]);
+  } catch {
+    // A faulty action can produce a context that the samples do not expect.
+    return String(snapshot.value);
+  }
+}
+
+/** Sends an event. Returns `undefined` if the statechart ignores it. */
+function apply(
+  { machine, transitions }: Statechart,
+  snapshot: AnyMachineSnapshot,
+  event: AnyEventObject,
+): Outcome | undefined {
+  let transition: Transition | undefined;
+  try {
+    const [definition] = machine.getTransitionData(snapshot, event);
+    if (definition === undefined) return undefined;
+    transition = transitions.find((each) => each.definition === definition);
+    const next = step(machine, snapshot, event);
+    return outcomeOf(next.snapshot, transition, next.effects.length === 0 ? {} : { effects: next.effects });
+  } catch (error) {
+    return outcomeOf(snapshot, transition, { error: String(error) });
+  }
+}
+
+function outcomeOf(snapshot: AnyMachineSnapshot, transition?: Transition, extra: object = {}): Outcome {
+  const result = new Map([
+    ["state", String(snapshot.value)],
+    ["tags", JSON.stringify([...snapshot.tags].sort())],
+  ]);
+  for (const [key, value] of Object.entries(extra)) result.set(key, JSON.stringify(value));
+  const addFields = (value: unknown, path: string): void => {
+    const entries = typeof value === "object" && value !== null ? Object.entries(value) : [];
+    if (entries.length === 0 && value !== undefined) result.set(path, JSON.stringify(value));
+    for (const [key, item] of entries) addFields(item, Array.isArray(value) ? `${path}[${key}]` : `${path}.${key}`);
+  };
+  addFields(snapshot.context, "context");
+  return { snapshot, transition, result };
+}
+
+function differingKeys(before: Outcome, after: Outcome): string[] {
+  const keys = new Set([...after.result.keys(), ...before.result.keys()]);
+  return [...keys].filter((key) => before.result.get(key) !== after.result.get(key));
+}

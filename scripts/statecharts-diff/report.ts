@@ -1,0 +1,194 @@
+/** Writes the differences between two revisions as Markdown for a reviewer. */
+import type { AnyEventObject } from "xstate";
+import { markdownTable } from "#machines/lib/table.ts";
+import type { SourceLocation } from "./code.ts";
+import { type Change, type ChartDiff, codeKey, type FieldChange, isRewording, latest } from "./compare.ts";
+import type { CodeChange } from "./compare-code.ts";
+import { type Example, type Examples, findExamples } from "./examples.ts";
+import { codeBlock, inlineCode, lineDiff } from "./markdown.ts";
+import { picture } from "./picture.ts";
+import type { Statechart } from "./statechart.ts";
+
+/** An example shows at most this many differing fields. */
+const maxResultRows = 12;
+
+/** The fields of a transition that the machine does not read. */
+const metadataFields: ReadonlySet<string> = new Set(["writers", "reasons", "reopens", "description"]);
+
+export function report(diffs: readonly ChartDiff[], base: string): string {
+  if (diffs.length === 0) return `No statechart differs from ${base}.\n`;
+  const shownCode = new Map<string, string>();
+  const blocks = [
+    `# Statechart changes since ${base}`,
+    diffs.map(summary).join("\n"),
+    "In the diagrams, `+` (green) is added, `−` (red) is removed, `~` (yellow) is changed, and gray is unchanged.",
+    ...diffs.flatMap((diff) => [`## ${diff.name}`, ...chartSection(diff, shownCode)]),
+  ];
+  return `${blocks.map((block) => block.trimEnd()).join("\n\n")}\n`;
+}
+
+function summary({ name, changes, before, after }: ChartDiff): string {
+  if (before === undefined || after === undefined) return `- **${name}**: ${after ? "added" : "removed"}`;
+  const reworded = changes.filter(isRewording).length;
+  const counts = [count(changes.length - reworded, "change"), count(reworded, "reworded description")];
+  return `- **${name}**: ${counts.filter((text) => !text.startsWith("0 ")).join(", ")}`;
+}
+
+/** @param shownCode the statechart under which each code change was first shown */
+function chartSection(diff: ChartDiff, shownCode: Map<string, string>): string[] {
+  const { before, after } = diff;
+  if (before === undefined || after === undefined) return wholeStatechart(diff);
+  const changes = diff.changes.filter((change) => !isRewording(change));
+  const runnable = changes.filter((change) => !isMetadata(change));
+  const examples = runnable.length === 0 ? { byChange: new Map(), tried: 0 } : findExamples(before, after, runnable);
+  const drawing = picture(diff);
+  const blocks = drawing === undefined ? [] : [codeBlock("mermaid", drawing)];
+  for (const change of changes) {
+    blocks.push(`### ${title(change)}`);
+    if (change.code === undefined) blocks.push(...sourceOf(change, before, after), fieldTable(change));
+    else {
+      const key = codeKey(change.code);
+      const shownIn = shownCode.get(key);
+      blocks.push(usersOf(change), ...(shownIn ? [`See the code under ${shownIn}.`] : codeDiff(change.code)));
+      shownCode.set(key, shownIn ?? diff.name);
+    }
+    blocks.push(...exampleSection(change, examples, after));
+  }
+  return [...blocks, ...rewordings(diff.changes.filter(isRewording))];
+}
+
+function wholeStatechart(diff: ChartDiff): string[] {
+  const { model, transitions } = latest(diff);
+  if (diff.after === undefined) return ["This statechart was removed."];
+  const rows = transitions.map(({ from, event, guard, to, actionCalls, writers }) =>
+    [[from], [event], guard ? [guard] : [], [to], actionCalls.map(({ name }) => name), writers].map(codeList),
+  );
+  return [
+    `This statechart is new, so there is no earlier behavior to compare it with. ${model.description}`,
+    markdownTable(["From", "Event", "Guard", "To", "Actions", "Writers"], rows),
+  ];
+}
+
+function isMetadata({ kind, type, fields }: Change): boolean {
+  return kind === "transition" && type === "changed" && fields.every(({ field }) => metadataFields.has(field));
+}
+
+function title(change: Change): string {
+  const verb = { added: "Added", removed: "Removed", changed: "Changed" }[change.type];
+  return `${verb} ${subject(change)}`;
+}
+
+function subject({ kind, name, transitions, code }: Change): string {
+  if (code !== undefined) return `${code.after.source === undefined ? "value" : "function"} ${inlineCode(code.name)}`;
+  const states = transitions.map((pair) => latest(pair).from);
+  return `${kind} ${inlineCode(name)}${states.length === 0 ? "" : ` in ${codeList(states)}`}`;
+}
+
+function sourceOf({ transitions, type }: Change, before: Statechart, after: Statechart): string[] {
+  const { sources } = type === "removed" ? before : after;
+  const locations = new Set(transitions.flatMap((pair) => sources[latest(pair).id] ?? []).map(location));
+  return locations.size === 0
+    ? []
+    : [`${type === "removed" ? "Was defined" : "Defined"} at ${codeList([...locations])}.`];
+}
+
+function fieldTable({ type, fields }: Change): string {
+  const cell = (field: string, values: readonly string[]) => {
+    if (values.length === 0) return field === "target" ? "stays" : "none";
+    return field === "description" || field === "order" ? values.join() : codeList(values);
+  };
+  const row = ({ field, before, after }: FieldChange) => {
+    if (type !== "changed") return [field, cell(field, [...before, ...after])];
+    return [field, cell(field, before), cell(field, after)];
+  };
+  return markdownTable(type === "changed" ? ["Property", "Before", "After"] : ["Property", "Value"], fields.map(row));
+}
+
+function usersOf({ transitions, code }: Change): string {
+  const source = code?.after.source ?? code?.usedIn?.source;
+  const defined = source ? `${code?.after.source ? "Defined" : "Read"} at ${inlineCode(location(source))}. ` : "";
+  if (transitions.length === 0) return `${defined}No transition names it directly.`;
+  const byEvent = Map.groupBy(transitions.map(latest), ({ event }) => event);
+  const users = [...byEvent].map(
+    ([event, group]) => `${inlineCode(event)} in ${codeList([...new Set(group.map(({ from }) => from))])}`,
+  );
+  return `${defined}Used by ${code?.isOnlyInGuards ? "the guard of " : ""}${users.join("; ")}.`;
+}
+
+function codeDiff({ before, after }: CodeChange): string[] {
+  const newlyUsed = [...after.uses]
+    .filter(([name, { source }]) => !before.uses.has(name) && source !== undefined)
+    .map(([name, { source }]) => `${inlineCode(name)} (${inlineCode(source ? location(source) : "")})`);
+  return [
+    lineDiff(before.lines, after.lines),
+    ...(newlyUsed.length === 0 ? [] : [`It now uses ${newlyUsed.join(", ")}.`]),
+  ];
+}
+
+function exampleSection(change: Change, { byChange, tried }: Examples, statechart: Statechart): string[] {
+  if (isMetadata(change)) {
+    return [
+      "**No example.** Only metadata changed, so the machine returns the same results. The validation rules, admission policies and documentation are generated from this metadata.",
+    ];
+  }
+  const example = byChange.get(change);
+  if (example !== undefined) return describeExample(example, statechart);
+  if (tried === 0) return ["**No example found.** This statechart has no sample events in `test/model/samples/`."];
+  return [
+    `**No example found.** This change made no difference in ${count(tried, "sequence")} of sample events. Either it preserves the behavior, or \`test/model/samples/${statechart.name}.ts\` lacks an event that shows it.`,
+  ];
+}
+
+function describeExample(example: Example, { starts }: Statechart): string[] {
+  const { start, events, before, after, keys } = example;
+  const origin = start === starts[0] ? "" : ` with ${inlineCode(JSON.stringify(start.context))}`;
+  const sequence = events.map((event, index) => `${index + 1}. ${describeEvent(event)}`).join("\n");
+  const failed = keys.includes("error");
+  const isRedundant = (key: string) =>
+    (key === "tags" && keys.includes("state")) || keys.some((other) => other.startsWith(`${key}.`));
+  const shown = [...new Set(["state", ...(failed ? ["error"] : keys.filter((key) => !isRedundant(key)))])];
+  const rows = shown.slice(0, maxResultRows).map((key) => [
+    key.startsWith("context.") ? inlineCode(key.slice("context.".length)) : key,
+    ...[before, after].map(({ result, transition }) => {
+      const value = result.get(key);
+      const isIgnored = key === "state" && events.length > 0 && transition === undefined && !result.has("error");
+      return value === undefined ? "none" : `${inlineCode(value)}${isIgnored ? " (event ignored)" : ""}`;
+    }),
+  ]);
+  const notes = [
+    ...(shown.length > rows.length ? [`The table omits ${count(shown.length - rows.length, "more field")}.`] : []),
+    ...(example.hadDiverged ? ["The results already differ before the last event, because of another change."] : []),
+    ...(example.isShared
+      ? ["The last event also runs another change, which may cause some of these differences."]
+      : []),
+  ];
+  return [
+    ...(events.length === 0
+      ? ["**Example.** Before the first event:"]
+      : [`**Example.** Start in ${inlineCode(String(start.value))}${origin}, and send:`, sequence]),
+    markdownTable(["Result", "Before", "After"], rows),
+    ...(notes.length === 0 ? [] : [notes.join(" ")]),
+  ];
+}
+
+/** Shows `now` as a time, so that it can be compared with the times in a status. */
+function describeEvent({ type, now, ...data }: AnyEventObject): string {
+  const payload = Object.keys(data).length === 0 ? "" : ` ${inlineCode(JSON.stringify(data))}`;
+  return `${inlineCode(type)}${typeof now === "number" ? ` at ${new Date(now).toISOString().slice(11, 19)}` : ""}${payload}`;
+}
+
+function rewordings(changes: readonly Change[]): string[] {
+  if (changes.length === 0) return [];
+  const rows = changes.flatMap((change) =>
+    change.fields.map((each) => [subject(change), ...each.before, ...each.after]),
+  );
+  return [
+    `<details><summary>${count(changes.length, "reworded description")}</summary>`,
+    markdownTable(["Description of", "Before", "After"], rows),
+    "</details>",
+  ];
+}
+
+const codeList = (values: readonly string[]) => values.map(inlineCode).join(", ");
+const location = ({ file, line }: SourceLocation) => `${file}:${line}`;
+const count = (number: number, noun: string) => `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;
