@@ -1,4 +1,4 @@
-/** Follows the task pages that work without Kubernetes, and runs the programs in the guides. All tests share one local cluster. */
+/** Follows the task pages that work without Kubernetes, and runs the commands and programs in the guides. All tests share one local cluster. */
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
@@ -8,6 +8,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { root } from "../integration/support/krt.ts";
+import { guidePages, runBlockTest, runnableBlocksOf } from "../support/guides/blocks.ts";
+import { exemptBlocks, kubernetesBlockTests } from "../support/guides/kubernetes.ts";
+import { localBlockTests } from "../support/guides/local.ts";
 import { findMissingLine, PageShell, parsePage, readTaskPage } from "../support/task-page.ts";
 
 const run = promisify(execFile);
@@ -35,7 +38,7 @@ beforeAll(async () => {
   kubectl = (await run(join(root, "scripts/kubectl/build.sh"))).stdout.trim();
   stateHome = await mkdtemp(join(tmpdir(), "t-"));
   await using shell = await openShell();
-  await shell.run("krt local up --detach --runtimes bash,python");
+  await shell.run("krt local up --detach --runtimes bash,python,node");
 }, 1_800_000);
 
 afterAll(async () => {
@@ -119,22 +122,22 @@ test.each([
   await shell.follow([{ kind: "commands", script, expectedOutput }]);
 });
 
-/** The expected output of each complete program in a guide, in the order of the programs. */
-const programOutputs: Record<string, readonly string[]> = {
-  "docs/sessions.md": ["", "TimedOut started", "not blocked"],
-  "docs/session-files.md": ["hello again"],
-};
-
-test.each(Object.entries(programOutputs))("the programs in %s work", async (page, outputs) => {
-  const markdown = await readFile(join(root, page), "utf8");
-  const blocks = markdown.matchAll(/^```(?:js|ts)\n(import \{ connect\b[\s\S]*?)^```$/gm);
-  const programs = [...blocks].map(([, program = ""]) => program);
-  expect(programs).toHaveLength(outputs.length);
+test.each(localBlockTests)("$page: $contains", async (blockTest) => {
   await using shell = await openShell();
-  for (const [index, program] of programs.entries()) {
-    await shell.writeFile("program.mts", program);
-    await shell.follow([{ kind: "commands", script: "node program.mts", expectedOutput: outputs[index] ?? "" }]);
+  await runBlockTest(shell, blockTest);
+});
+
+test("every command and program in the README and the guides has a test", async () => {
+  const onKubernetes = kubernetesBlockTests({ release: "", platformNamespace: "", namespace: "" });
+  const covered = [...localBlockTests, ...onKubernetes, ...exemptBlocks];
+  const untested: string[] = [];
+  for (const page of await guidePages()) {
+    for (const block of await runnableBlocksOf(page)) {
+      if (!covered.some((each) => each.page === page && block.includes(each.contains)))
+        untested.push(`${page}: ${block}`);
+    }
   }
+  expect(untested, "add these blocks to test/support/guides/").toEqual([]);
 });
 
 test("a page fails if a command fails, if its output differs, or if a code block has no role", async () => {

@@ -91,6 +91,7 @@ export class PageShell implements AsyncDisposable {
       "bin/node": process.execPath,
       "node_modules/kruntimes": dirname(dirname(krt)),
       "work/charts": join(root, "charts"),
+      "work/docs": join(root, "docs"),
       "work/examples": join(root, "examples"),
     };
     for (const [path, target] of Object.entries(links)) await symlink(target, join(directory, path));

@@ -4,9 +4,11 @@
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, inject, test } from "vitest";
+import { runBlockTest } from "#test/support/guides/blocks.ts";
+import { kubernetesBlockTests } from "#test/support/guides/kubernetes.ts";
 import { keys, startVersitygw } from "#test/support/s3/versitygw.ts";
 import { PageShell, readTaskPage } from "#test/support/task-page.ts";
-import { installPlatform, platformNamespace, platformValues, release, small } from "../platform.ts";
+import { bashRuntime, installPlatform, platformNamespace, platformValues, release, small } from "../platform.ts";
 import { helm, image, nodeAddress, testNamespace } from "../support.ts";
 import { ownCluster } from "../volumes.ts";
 
@@ -36,6 +38,16 @@ test.runIf(ownCluster)("task page s3-artifacts", { timeout: 300_000 }, async () 
   await shell.follow(await readTaskPage("s3-artifacts", replacements));
 });
 
+test("the commands in the guides", { timeout: 600_000 }, async () => {
+  await using namespace = await testNamespace("guides");
+  await using shell = await openShell();
+  await shell.writeFile("runtime.json", JSON.stringify(bashRuntime(namespace.name)));
+  await shell.run(`kubectl -n ${namespace.name} apply -f runtime.json`);
+  for (const blockTest of kubernetesBlockTests({ release, platformNamespace, namespace: namespace.name })) {
+    await runBlockTest(shell, blockTest);
+  }
+});
+
 test("task page install", { timeout: 600_000 }, async () => {
   await using namespace = await testNamespace("install-page");
   await using shell = await openShell();
@@ -51,6 +63,6 @@ test("task page install", { timeout: 600_000 }, async () => {
     "--namespace kruntimes --create-namespace --wait": `--namespace ${platformNamespace} --create-namespace --wait`,
     "helm install runtimes ": "helm install runtimes --values runtimes.json ",
   });
-  await helm(["uninstall", release, "-n", platformNamespace, "--wait"]);
+  await helm(["uninstall", release, "-n", platformNamespace, "--wait", "--ignore-not-found"]);
   await shell.follow(steps);
 });

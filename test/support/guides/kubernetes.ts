@@ -1,0 +1,124 @@
+/** The commands of the guides that need Kubernetes, and the commands that other checks cover. */
+import { type BlockSelector, type BlockTest, save, serving } from "./blocks.ts";
+
+/** The names that the test cluster uses in place of the names in the guides. */
+export interface Installation {
+  readonly release: string;
+  readonly platformNamespace: string;
+  /** A namespace with a Runtime named `bash`. */
+  readonly namespace: string;
+}
+
+/** Returns the tests in the order in which they must run, because one of them uninstalls kruntimes. */
+export function kubernetesBlockTests({ release, platformNamespace, namespace }: Installation): BlockTest[] {
+  const inRelease = (block: string) =>
+    block
+      .replace(/(upgrade|uninstall) kruntimes /, `$1 ${release} `)
+      .replace(/--namespace kruntimes\b/, `--namespace ${platformNamespace}`);
+  const stuckRun = {
+    apiVersion: "kruntimes.io/v1alpha1",
+    kind: "Run",
+    metadata: { name: "stuck" },
+    spec: { runtime: "missing", source: { inline: "true" } },
+  };
+  const auditEvent = {
+    user: { username: "somebody" },
+    annotations: { "kruntimes-runs-status/against-the-rules": "Pending to Cancelled" },
+  };
+  return [
+    {
+      page: "docs/operations.md",
+      contains: "krt doctor",
+      replace: { "krt ": `krt -n ${namespace} `, NAME: "explained" },
+      script: (block) => `krt -n ${namespace} run --name explained -- true\n${block}`,
+      output: "...Succeeded...",
+    },
+    {
+      page: "docs/operations.md",
+      contains: "describe runtime",
+      replace: { NAME: `bash -n ${namespace}` },
+      output: "Name: bash",
+    },
+    {
+      page: "docs/operations.md",
+      contains: "get lease",
+      replace: { "-n kruntimes ": `-n ${platformNamespace} ` },
+      output: "...scheduler ...",
+    },
+    { page: "docs/operations.md", contains: "get apiservice", output: "v1alpha1.logs.kruntimes.io ... True ..." },
+    {
+      page: "docs/actions.md",
+      contains: "get clusterroles,roles",
+      script: (block) =>
+        `kubectl -n ${namespace} create role wildcard --verb=get '--resource=*.kruntimes.io'\n${block}`,
+      output: "wildcard",
+    },
+    {
+      page: "docs/install.md",
+      contains: "create role read-log",
+      replace: { NAME: `explained -n ${namespace}` },
+      output: "role.rbac.authorization.k8s.io/read-log created",
+    },
+    {
+      page: "docs/install.md",
+      contains: "create role override",
+      replace: { "my-team": namespace, "patch run stuck": "--as=somebody@example.com patch run stuck" },
+      script: (block) =>
+        `${save("run.json", JSON.stringify(stuckRun))}kubectl -n ${namespace} apply -f run.json\n${block}`,
+      output: "run.kruntimes.io/stuck patched",
+    },
+    {
+      page: "docs/install.md",
+      contains: "audit.log",
+      script: (block) => save("audit.log", `{}\n${JSON.stringify(auditEvent)}`) + block,
+      output: '"user": "somebody",',
+    },
+    {
+      page: "docs/console.md",
+      contains: "console.enabled=true",
+      replace: {
+        "-n kruntimes ": `-n ${platformNamespace} `,
+        "service/kruntimes-": `service/${release}-`,
+        "8443:443": ":443",
+      },
+      script: (block) => {
+        const [upgrade = "", forward = ""] = inRelease(block).split("\n");
+        const use = `curl -fsSk "https://$(grep -om1 '127.0.0.1:[0-9]*' server.log)/"`;
+        return `${upgrade} --wait\n${serving(forward, "Forwarding", use)}`;
+      },
+      output: "...<title>...",
+    },
+    {
+      page: "docs/console.md",
+      contains: "create token",
+      replace: { NAMESPACE: namespace, NAME: "default" },
+      output: "ey...",
+    },
+    {
+      page: "docs/install.md",
+      contains: "helm upgrade",
+      script: (block) => `TAG=test\n${inRelease(block)}`,
+      output: "STATUS: deployed",
+    },
+    {
+      page: "docs/install.md",
+      contains: "helm uninstall",
+      script: (block) => `kubectl -n ${namespace} delete runs,runtimes --all\n${inRelease(block).trim()} --wait`,
+      output: "...uninstalled",
+    },
+    {
+      page: "docs/install.md",
+      contains: "kubectl delete crd",
+      replace: { "part-of=kruntimes": "part-of=kruntimes --dry-run=server" },
+      output: '..."runs.kruntimes.io" deleted...',
+    },
+  ];
+}
+
+/** The blocks that no test of the guides runs, each with the reason. */
+export const exemptBlocks: readonly (BlockSelector & { readonly reason: string })[] = [
+  { page: "README.md", contains: "npm ci", reason: ".ci/run runs these commands" },
+  { page: "CONTRIBUTING.md", contains: "npm ci", reason: ".ci/run runs these commands" },
+  { page: "docs/install.md", contains: "oc adm policy", reason: "it needs OpenShift" },
+  { page: "docs/performance.md", contains: "npm run bench", reason: "the benchmarks need an idle machine" },
+];

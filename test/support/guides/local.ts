@@ -1,0 +1,315 @@
+/** The commands and programs of the guides that work on a local cluster with the Runtimes `bash` and `python`. */
+import { stringify } from "yaml";
+import { type BlockTest, program, save, serving } from "./blocks.ts";
+
+const apply = (object: object): string =>
+  `${save("object.json", JSON.stringify(object))}kubectl apply -f object.json\n`;
+
+const workflowRun = (name: string, jobs: object) => ({
+  apiVersion: "kruntimes.io/v1alpha1",
+  kind: "WorkflowRun",
+  metadata: { name },
+  spec: { jobs },
+});
+
+const bashRuntime = {
+  apiVersion: "kruntimes.io/v1alpha1",
+  kind: "Runtime",
+  metadata: { name: "bash" },
+  spec: { template: { spec: { containers: [{ name: "runtime", image: "debian" }] } } },
+};
+
+const job = (...steps: readonly object[]) => ({ "runs-on": "bash", steps });
+
+/** Starts a WorkflowRun that waits at the gate `deploy/approve`. */
+const waitingRun = (name: string): string => `
+  ${apply(workflowRun(name, { deploy: job({ name: "approve", suspend: { outputs: { ok: {} } } }, { name: "say", run: "echo ok=$OK", env: { OK: expression("steps.approve.outputs.ok") } }) }))}
+  kubectl wait workflowrun/${name} --for=jsonpath='{.status.jobs.deploy.steps[0].phase}'=Suspended --timeout=60s
+`;
+
+function expression(text: string): string {
+  return `\${{ ${text} }}`;
+}
+
+/** Runs a script as a workflow step, after a step `a` whose outputs would be dangerous if they ran as code. */
+function asStep(run: string): string {
+  const outputs = `printf '%s\\n' 'title=a $(b) c' 'files=one two' >> "$KRUNTIME_OUTPUTS"; echo '{}' > post.json`;
+  const jobs = { show: job({ name: "a", run: outputs }, { name: "b", run }) };
+  const manifest = { ...workflowRun("", jobs), metadata: { generateName: "expressions-" } };
+  return `${save("run.json", JSON.stringify(manifest))}krt workflow run -f run.json --follow`;
+}
+
+const deployAndCall = (file: string) => (handler: string) =>
+  `${save(file, handler)}krt function deploy ${file}\nkrt function call ${file.split(".")[0]} '{}'; echo`;
+
+const withSession = (script: string): string =>
+  `krt session start --name lab --runtime bash\n${script}\nkrt session close lab\nkubectl delete run lab`;
+
+const actions: readonly BlockTest[] = [
+  {
+    page: "docs/actions.md",
+    contains: "krt workflow stop",
+    replace: { "ci-x7k2p": "to-stop" },
+    script: (block) =>
+      `${waitingRun("to-stop")}${block}kubectl wait workflowrun/to-stop --for=jsonpath='{.status.reason}'=Stopped --timeout=60s`,
+  },
+  {
+    page: "docs/actions.md",
+    contains: "krt workflow resume",
+    script: (block) => `${waitingRun("ci-x7k2p")}${block}krt logs -f workflowrun/ci-x7k2p`,
+    output: "...ok=yes",
+  },
+  {
+    page: "docs/actions.md",
+    contains: "--set regions=",
+    script: (block) => {
+      const deploy = {
+        ...job({ name: "deploy", run: `test ${expression("matrix.region")} != south` }),
+        strategy: { "fail-fast": false, matrix: { region: expression("fromJSON(inputs.regions)") } },
+      };
+      const spec = { inputs: { regions: { default: '["north", "south"]' } }, jobs: { deploy } };
+      const run = workflowRun("regions-x7k2p", {});
+      return `
+        ${apply({ ...run, kind: "Workflow", metadata: { name: "regions" }, spec })}
+        ${apply({ ...run, spec: { workflowRef: { name: "regions" } } })}
+        kubectl wait workflowrun/regions-x7k2p --for=jsonpath='{.status.phase}'=Failed --timeout=60s
+        ${block}
+        kubectl wait workflowrun/regions-x7k2p --for=jsonpath='{.status.phase}'=Succeeded --timeout=60s`;
+    },
+  },
+];
+
+const githubWorkflow = { on: "push", jobs: { test: { "runs-on": "bash", steps: [{ run: "echo tested" }] } } };
+const githubProject = `mkdir -p project/.github/workflows; cd project
+${save(".github/workflows/ci.yml", stringify(githubWorkflow))}git init -q; git add .; git commit -qm "Add CI"
+`;
+
+const workflows: readonly BlockTest[] = [
+  {
+    page: "docs/workflows.md",
+    contains: "krt workflow run release",
+    script: (block) => `awk '/^\`\`\`/ { n++; next } n == 1' docs/workflows.md | kubectl apply -f -\n${block}`,
+    output: "...app-1.2.tgz...stable",
+  },
+  {
+    page: "docs/expressions.md",
+    contains: "words(steps",
+    replace: { "curl -d": "echo", ' "$URL"': "" },
+    script: asStep,
+    output: '...| a $(b) c\n...| Title: a $(b) c\n...| {"title": "a $(b) c"}\n...| Title: a $(b) c\n...| one\n...| two',
+  },
+  {
+    page: "docs/github-actions.md",
+    contains: "krt local run .github",
+    script: (block) => githubProject + block,
+    output: "...tested\n...Succeeded...",
+  },
+  {
+    page: "docs/github-actions.md",
+    contains: "krt workflow import",
+    script: (block) => `${githubProject}${block}kubectl apply -f ci.yaml`,
+    output: "workflow.kruntimes.io/ci ...",
+  },
+  { page: "docs/expressions.md", contains: "bash -c", script: asStep, output: "...| a $(b) c" },
+  { page: "docs/expressions.md", contains: "jq --arg", script: asStep, output: '..."title": "a $(b) c"' },
+  {
+    page: "docs/secrets.md",
+    contains: "--secret-file",
+    script: (block) => {
+      const env = { A: expression("secrets.PASSWORD"), B: expression("secrets.TOKEN") };
+      const run = workflowRun("ci", { check: job({ name: "check", env, run: 'test "$A $B" = "from-file from-env"' }) });
+      return `echo PASSWORD=from-file > .secrets; export TOKEN=from-env\n${save("ci.yaml", `${stringify(bashRuntime)}---\n${stringify(run)}`)}${block}`;
+    },
+    output: "secret/workflow-secrets created\n...Succeeded...",
+  },
+];
+
+const functions: readonly BlockTest[] = [
+  { page: "docs/functions.md", contains: "krt function deploy greet.py", output: '{"hello":"Ada"}' },
+  { page: "docs/functions.md", contains: "deployFunction", script: program, output: "{ hello: 'Ada' }" },
+  {
+    page: "docs/gateway.md",
+    contains: "connectGateway",
+    replace: {
+      '"https://runtimes.example.com", token,': "process.env.URL, token: process.env.TOKEN,",
+      "my-team": "default",
+    },
+    script: (block) => `
+      ${save("greet.py", "def handle(event): return {'hello': event['name']}")}krt function deploy greet.py
+      export URL=$(kubectl -n kube-public get configmap kruntimes-gateway -o jsonpath='{.data.url}')
+      kubectl -n kube-public get configmap kruntimes-gateway -o jsonpath='{.data.ca\\.crt}' > ca.crt
+      export TOKEN=$(cat "$XDG_STATE_HOME/krt/token") NODE_EXTRA_CA_CERTS=ca.crt
+      ${program(block)}
+      kubectl delete run greet`,
+    output: "{ hello: 'Ada' }...Linux...",
+  },
+  {
+    page: "docs/gateway.md",
+    contains: "Idempotency-Key",
+    replace: { "kubectl -n my-team create token my-app": 'cat "$XDG_STATE_HOME/krt/token"', "my-team": "default" },
+    output: '..."answer":"42"...',
+  },
+  ...[
+    { contains: "context.response", file: "created.py", output: '{"path":...}' },
+    { contains: "new Response", file: "response.mjs", output: '{"path":...}' },
+    { contains: "yield", file: "stream.py", output: '{"n":0}\n{"n":1}\n{"n":2}' },
+  ].map(({ contains, file, output }) => ({
+    page: "docs/functions.md",
+    contains,
+    output,
+    script: (block: string) => `${deployAndCall(file)(block)}\nkubectl delete run ${file.split(".")[0]}`,
+  })),
+  {
+    page: "docs/functions.md",
+    contains: "asyncio.run",
+    replace: { '"redis", 6379': '"127.0.0.1", PORT' },
+    script: (block) => {
+      const server = `net.createServer((s) => s.on("data", () => s.write("+PONG\\r\\n"))).listen(0, "127.0.0.1", function () { console.log("PORT =", this.address().port) })`;
+      const use = `${save("handler", block)}cat server.log handler > ping.py; krt function deploy ping.py
+        krt function call ping '{}'; krt function call ping '{}'; kubectl delete run ping`;
+      return serving(`node -e '${server}'`, "PORT", use);
+    },
+    output: '"+PONG""+PONG"...',
+  },
+];
+
+const sessions: readonly BlockTest[] = [
+  {
+    page: "docs/sessions.md",
+    contains: "krt session cp ./data",
+    replace: { "krt session shell": "echo 'echo in the shell; exit' | script -qec 'krt session shell' /dev/null" },
+    script: (block) => `mkdir data; seq 3 > data/numbers.csv\n${block}kubectl delete run lab`,
+    output: "...in the shell...\n3 data/numbers.csv",
+  },
+  {
+    page: "docs/sessions.md",
+    contains: "sum.py",
+    script: (block) => program(`${block}console.log(stdout)`),
+    output: "3",
+  },
+  { page: "docs/sessions.md", contains: "OperationFailedError", script: program, output: "TimedOut started" },
+  {
+    page: "docs/sessions.md",
+    contains: "session.spawn",
+    replace: { "8000": "0 -b 127.0.0.1" },
+    script: program,
+    output: "not blocked",
+  },
+  {
+    page: "docs/sessions.md",
+    contains: "> server.log",
+    replace: { "8000": "0 -b 127.0.0.1" },
+    script: (block) => withSession(`${block}krt session exec lab -- ls`),
+    output: "server.log",
+  },
+  {
+    page: "docs/sessions.md",
+    contains: "--open-timeout",
+    replace: { "$ ": "", "10s": "2s" },
+    script: (block) => `
+      for n in 1 2 3 4 5 6 7 8; do ${block.split("\n")[0]} --runtime bash || break; done
+      kubectl get runs -o name | grep /session- | xargs kubectl delete`,
+    output: "krt: session session-... is waiting (InsufficientCapacity): ...",
+  },
+  { page: "docs/session-files.md", contains: "greet.sh", script: program, output: "hello again" },
+  {
+    page: "docs/session-files.md",
+    contains: "tar -czf",
+    script: (block) => `mkdir project; touch project/a\n${block}tar -tzf project.tgz`,
+    output: "./a",
+  },
+  {
+    page: "docs/session-files.md",
+    contains: "session.extract",
+    script: (block) =>
+      `touch a; tar -czf project.tgz a\n${program(`${block}console.log((await session.exec("ls project")).stdout)`)}`,
+    output: "a",
+  },
+  {
+    page: "docs/session-files.md",
+    contains: "$ krt session cp",
+    script: (block) =>
+      withSession(`mkdir data; mkfifo data/server.sock; krt session exec lab 'mkdir out; echo 1,2 > out/result.csv'
+        ${[...block.matchAll(/^\$ (.+)$/gm)].map(([, command]) => command).join("\n")}; cat result.csv`),
+    output: "krt: skipped data/server.sock: it is a pipe, socket or device\n1,2",
+  },
+  {
+    page: "docs/session-files.md",
+    contains: "tar -cz -C out",
+    script: (block) =>
+      withSession(`mkdir result; krt session exec lab 'mkdir out; echo copied > out/a'\n${block}cat result/a`),
+    output: "copied",
+  },
+  { page: "docs/mcp.md", contains: "krt local up" },
+  { page: "docs/mcp.md", contains: "krt mcp config", output: '"mcpServers": {' },
+  {
+    page: "docs/mcp.md",
+    contains: "--http",
+    replace: { "8931": "0" },
+    script: (block) =>
+      serving(
+        block,
+        "http://",
+        `curl -s -o /dev/null -w '%{http_code}' "$(grep -om1 'http://[0-9.:]*/mcp' server.log)"`,
+      ),
+    output: "401",
+  },
+];
+
+const helloRun = "kubectl delete run hello --ignore-not-found; krt run --name hello --runtime bash -- echo hello\n";
+
+const commandLine: readonly BlockTest[] = [
+  { page: "README.md", contains: "krt local up", replace: { "npx --no -- ": "" } },
+  { page: "README.md", contains: "createRun", script: program, output: "computing\nthe answer is 42" },
+  { page: "docs/troubleshooting.md", contains: "krt local up" },
+  { page: "docs/krt.md", contains: "krt local up", output: "hello" },
+  { page: "docs/krt.md", contains: "the second -n", replace: { "my-team": "default" }, output: "1:root:..." },
+  {
+    page: "docs/local-cluster.md",
+    contains: "krt local down",
+    script: (block) => `export XDG_STATE_HOME=$XDG_STATE_HOME/2\n${block}`,
+    output: "hello",
+  },
+  {
+    page: "docs/local-cluster.md",
+    contains: "kubectl explain",
+    replace: { DIR: "$XDG_STATE_HOME/krt" },
+    script: (block) => helloRun + block,
+    output: "run.kruntimes.io/hello condition met",
+  },
+  {
+    page: "docs/logs.md",
+    contains: "krt logs hello",
+    script: (block) => {
+      const source = { inline: 'echo "attempt $KRUNTIME_ATTEMPT"; test "$KRUNTIME_ATTEMPT" = 2' };
+      const spec = { runtime: "bash", source, retryPolicy: { maxAttempts: 2, backoff: "1s" } };
+      return `
+        kubectl delete run hello --ignore-not-found
+        ${apply({ apiVersion: "kruntimes.io/v1alpha1", kind: "Run", metadata: { name: "hello" }, spec })}
+        ${apply(workflowRun("release-x7", { build: job({ name: "pack", run: "echo packed" }) }))}
+        kubectl wait run/hello --for=condition=Succeeded --timeout=60s
+        ${block}`;
+    },
+    output: "20...Z attempt 2\n...build/pack...packed",
+  },
+  {
+    page: "docs/logs.md",
+    contains: "import { connect }",
+    script: (block) => helloRun + program(block),
+    output: "hello\nhello",
+  },
+  {
+    page: "docs/console.md",
+    contains: "krt console",
+    script: (block) => `${serving(block, "http://", `curl -fsSL -b '' "$(grep -om1 'http://[^ ]*' server.log)"`)}`,
+    output: "...<title>...",
+  },
+];
+
+export const localBlockTests: readonly BlockTest[] = [
+  ...commandLine,
+  ...actions,
+  ...workflows,
+  ...functions,
+  ...sessions,
+];
