@@ -17,7 +17,7 @@ const failures = {
   ],
   ArtifactInputFailed: [
     "An artifact input could not be downloaded into the working directory.",
-    "Read the message, which names the input and the cause: a path that is in use, a wrong digest, an unsafe archive or a deleted object.",
+    "See the status message for the input and the cause. Possible causes are an existing file at the path, a wrong digest, an unsafe archive and a deleted artifact.",
   ],
   StartFailed: [
     "The program could not be started.",
@@ -25,7 +25,7 @@ const failures = {
   ],
   ExitNonZero: ["The program exited with a non-zero exit code.", "Read the Run's logs."],
   OutOfMemory: [
-    "The Runtime's container ran out of memory, and this Run was using the most.",
+    "The Runtime's container ran out of memory, and this Run was using the most memory.",
     "Reduce the program's memory use, increase the memory limit in the Runtime's template, or lower the Runtime's capacity.",
   ],
   PodOutOfMemory: [
@@ -33,7 +33,7 @@ const failures = {
     "Look for a Run that failed with OutOfMemory. Increase the memory limit in the Runtime's template, or lower the Runtime's capacity.",
   ],
   AttemptLost: [
-    "The executor restarted and lost track of the attempt.",
+    "The executor, which starts programs in the Pod, restarted during the attempt.",
     "Set a retryPolicy. To find out why the executor restarted, check the last state of the Pod's runtime container.",
   ],
   PodDeleted: ["The Pod that was executing the Run was deleted.", "Set a retryPolicy to retry the Run on another Pod."],
@@ -42,12 +42,12 @@ const failures = {
     "Check the node for resource pressure, and set a retryPolicy.",
   ],
   NodeLost: [
-    "The agent in the Run's Pod has been unresponsive for too long.",
+    "The kruntimes agent in the Run's Pod has been unresponsive for too long.",
     "Check the Pod's node, and set a retryPolicy.",
   ],
   OutputsInvalid: [
     "The outputs file could not be parsed, or an output contains the value of a Secret.",
-    "Fix the line or output that the message names. Write outputs as KEY=VALUE lines in UTF-8.",
+    "Fix the line or output that is mentioned in the status message. Write outputs as KEY=VALUE lines in UTF-8.",
   ],
   OutputsTooLarge: [
     "The outputs exceed a size limit.",
@@ -55,12 +55,12 @@ const failures = {
   ],
   ArtifactInvalid: [
     "A file in KRUNTIME_ARTIFACTS_DIR cannot be stored as an artifact.",
-    "Write only regular files and directories without links, stay within the limits, and check that the Runtime has an artifactStore.",
+    "Check that the Runtime has an artifactStore, that the artifacts contain no links or special files, and that they are within the size limits.",
   ],
   ArtifactStoreUnavailable: ["The artifact store did not respond in time.", "Check the store's volume or bucket."],
   SecretNotAvailable: [
     "A Secret or ConfigMap that the Run refers to is not available.",
-    "Add it to spec.secrets or spec.configMaps of the Runtime, and check that it has the required keys.",
+    "Add the Secret or ConfigMap to spec.secrets or spec.configMaps of the Runtime, and check that it has the required keys.",
   ],
   WorkspaceLost: [
     "The Pod that held the workspace no longer exists, so the workspace's files are lost.",
@@ -106,8 +106,8 @@ const waiting = {
 const runProgress = {
   Completed: ["The program exited with code 0.", "No action is needed."],
   TakenBack: [
-    "The Pod did not claim the Run in time, so the Run is rescheduled.",
-    "Check the agent container of the Pod.",
+    "The assigned Pod did not accept the Run in time, so the Run will be scheduled again.",
+    "Check the logs of the Pod's runtimed container.",
   ],
   HandedBack: ["The Pod could not accept the Run, so the Run is rescheduled.", "No action is needed."],
   Serving: ["The session or function is accepting requests at status.endpoint.", "No action is needed."],
@@ -145,13 +145,19 @@ const workflow = {
   Terminated: ["The run was terminated.", "Start it again if this was not intended."],
   Suspended: [
     "The run is suspended. Running steps continue, but nothing new starts.",
-    "Resume it with a WorkflowAction.",
+    "Resume the run with krt workflow resume NAME, or with a WorkflowAction.",
   ],
   Resumed: ["The run is no longer suspended.", "No action is needed."],
-  WaitsForResume: ["A gate is waiting to be resumed.", "Resume it with krt workflow resume or with a WorkflowAction."],
-  GateStopped: ["The gate was stopped.", "Read the message to find out why."],
+  WaitsForResume: [
+    "A gate (approval step) is waiting to be resumed.",
+    "Resume the gate with krt workflow resume or with a WorkflowAction.",
+  ],
+  GateStopped: ["The gate (approval step) was stopped.", "See the status message for the cause."],
   TimedOut: ["The run exceeded spec.timeout.", "Increase spec.timeout, or make the jobs faster."],
-  InvalidWorkflow: ["The workflow definition is invalid.", "Correct the field that the message names."],
+  InvalidWorkflow: [
+    "The workflow definition is invalid.",
+    "Correct the field that is mentioned in the status message.",
+  ],
   WorkflowNotFound: ["No workflow with the specified name and UID exists.", "Check the name and the namespace."],
   ArtifactMissing: [
     "An artifact that a job needs does not exist.",
@@ -167,7 +173,7 @@ const workflow = {
   ],
   ExpressionFailed: [
     "An expression could not be evaluated.",
-    "Read the message, which names the expression and the missing property.",
+    "See the status message for the expression and the missing property.",
   ],
   ConditionNotMet: [
     "The job or step was skipped because its `if` condition was false.",
@@ -179,25 +185,28 @@ const workflow = {
   ],
   WaitsForGroup: [
     "Another run or job in the same concurrency group is in progress.",
-    "Wait, or stop the run that the message names.",
+    "Wait, or stop the run that is mentioned in the status message.",
   ],
   Superseded: [
     "A newer run or job in the same concurrency group replaced this one.",
-    "Check the run that the message names.",
+    "Check the newer run, which is mentioned in the status message.",
   ],
   StatusTooLarge: [
     "The job does not fit within the size limit of the WorkflowRun's status.",
     "Use fewer steps and matrix instances, or move some jobs to a separate Workflow.",
   ],
-  NeedsNotSucceeded: ["A job that this job needs did not succeed.", "Check the job that failed first."],
-  ChildDeleted: ["A child object was deleted before it finished.", "Start the run again."],
+  NeedsNotSucceeded: ["A job that this job depends on did not succeed.", "Check the job that failed first."],
+  ChildDeleted: [
+    "A Run or WorkflowRun that the workflow created was deleted before it finished.",
+    "Start the run again.",
+  ],
   NameCollision: [
-    "The name that a child object needs is taken by an object with another owner.",
-    "Delete or rename the object that the message names.",
+    "An object cannot be created, because an unrelated object already has the same name.",
+    "Delete or rename the object that is mentioned in the status message.",
   ],
   ChildRefused: [
-    "The API server rejected a child object.",
-    "Read the message, which contains the API server's response.",
+    "The API server rejected an object that the workflow tried to create.",
+    "See the status message for the API server's response.",
   ],
   RunCompleted: ["All jobs completed successfully.", "No action is needed."],
   InProgress: ["The run has not finished yet.", "No action is needed."],
@@ -217,7 +226,7 @@ const action = {
   ],
   NothingToResume: [
     "The run is not suspended, and no gate is waiting.",
-    "Select a gate that is waiting. If the run has not reached the gate yet, try again when it has.",
+    "Select a gate that is waiting. If the run has not reached the gate yet, try again later.",
   ],
   NothingToStop: ["No active gate matches the selector.", "Correct the selector, or omit it."],
   NothingToRetry: [
@@ -234,7 +243,7 @@ const action = {
   ],
   InvalidInputs: [
     "The WorkflowRun cannot continue with the supplied inputs.",
-    "Read the message, which names the input and its allowed values.",
+    "See the status message for the invalid input and its allowed values.",
   ],
   UnsupportedAction: [
     "The controller does not support the requested action.",
@@ -251,17 +260,17 @@ const pool = {
     "Wait for the rollout to finish, or check the Pods that are not ready.",
   ],
   Healthy: ["The Runtime is healthy.", "No action is needed."],
-  TemplateRefused: ["The Pod template was rejected.", "Correct the field that the message names."],
+  TemplateRefused: ["The Pod template was rejected.", "Correct the field that is mentioned in the status message."],
   ObjectRefused: [
     "The API server rejected an object that the Runtime's Pods depend on.",
     "Read the API server's response in the message. Check the controller's permissions and the namespace's policies.",
   ],
-  PodsFailing: ["The Runtime's Pods cannot start.", "Read the message, which contains the state of the Pods."],
+  PodsFailing: ["The Runtime's Pods cannot start.", "See the status message for the state of the Pods."],
 } as const;
 
 const template = {
   Valid: ["The Workflow or Action is valid.", "No action is needed."],
-  Invalid: ["The Workflow or Action is invalid.", "Correct the field that the message names."],
+  Invalid: ["The Workflow or Action is invalid.", "Correct the field that is mentioned in the status message."],
 } as const;
 
 const groups = { failures, waiting, runProgress, workspace, workflow, action, pool, template } as const;

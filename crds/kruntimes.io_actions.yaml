@@ -134,7 +134,7 @@ spec:
                         pattern: ^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
                         maxLength: 63
                       name:
-                        description: Name of the step. If `id` is not set, the identifier is derived from this name and contains no spaces.
+                        description: Name of the step. If `id` is not set, the identifier is this name without its spaces.
                         type: string
                         maxLength: 256
                       if:
@@ -192,7 +192,7 @@ spec:
                               minLength: 1
                               maxLength: 512
                             path:
-                              description: Destination path, relative to the working directory. For several artifacts, this is the directory that receives them.
+                              description: Destination path, relative to the working directory. If you download several artifacts, this is the destination directory.
                               type: string
                               pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                               minLength: 1

@@ -196,7 +196,7 @@ spec:
                       minLength: 1
                       maxLength: 256
                     credentialsSecretName:
-                      description: Name of a Secret with Git credentials, which must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.
+                      description: Name of a Secret with Git credentials. The Secret must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1
@@ -221,7 +221,7 @@ spec:
                           minLength: 1
                           maxLength: 4096
                         shared:
-                          description: Shares environment variables and masked values with the other Runs in the workspace that set this field. Processes that these Runs leave behind keep running until the workspace is given a TTL or is deleted.
+                          description: Shares environment variables and masked values with the other Runs in the workspace that set this field. Background processes of these Runs keep running until you set a TTL on the workspace or delete the workspace.
                           type: object
                           properties:
                             ownEnv:
@@ -233,7 +233,7 @@ spec:
                                 type: string
                                 maxLength: 256
                             maskedSecret:
-                              description: Name of a Secret whose values are masked, provided that the Runtime lists the Secret.
+                              description: Name of a Secret whose values are masked in logs. This has an effect only if the Secret is in the Runtime's `spec.secrets`.
                               type: string
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               minLength: 1
@@ -315,7 +315,7 @@ spec:
                           minimum: 1
                           maximum: 32
                         operationTimeout:
-                          description: Default timeout of a command (default 5m). If set, it also applies to terminals. A command can specify a longer or shorter timeout. Background commands have no default timeout.
+                          description: Timeout for commands that do not specify a timeout. Defaults to 5m. It applies to terminals only if you set this field. Background commands have no default timeout.
                           type: string
                           pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                           maxLength: 32
@@ -463,7 +463,7 @@ spec:
                   type: object
                   properties:
                     runAffinity:
-                      description: Rules that prefer or require Pods that are executing matching Runs.
+                      description: Rules that schedule this Run on the same Pod as the selected Runs.
                       type: object
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
@@ -472,7 +472,7 @@ spec:
                           maxItems: 32
                           x-kubernetes-list-type: atomic
                           items:
-                            description: Selects a set of Runs, and the topology domain in which this Run is placed with them or apart from them.
+                            description: Selects the Runs that this Run should share a Pod with (affinity) or avoid (anti-affinity).
                             type: object
                             required:
                               - labelSelector
@@ -543,7 +543,7 @@ spec:
                                 minimum: 1
                                 maximum: 100
                               runAffinityTerm:
-                                description: Selects a set of Runs, and the topology domain in which this Run is placed with them or apart from them.
+                                description: Selects the Runs that this Run should share a Pod with (affinity) or avoid (anti-affinity).
                                 type: object
                                 required:
                                   - labelSelector
@@ -598,7 +598,7 @@ spec:
                                     enum:
                                       - kruntimes.io/runtime-pod
                     runAntiAffinity:
-                      description: Rules that avoid Pods that are executing matching Runs.
+                      description: Rules that keep this Run off the Pods of the selected Runs.
                       type: object
                       properties:
                         requiredDuringSchedulingIgnoredDuringExecution:
@@ -607,7 +607,7 @@ spec:
                           maxItems: 32
                           x-kubernetes-list-type: atomic
                           items:
-                            description: Selects a set of Runs, and the topology domain in which this Run is placed with them or apart from them.
+                            description: Selects the Runs that this Run should share a Pod with (affinity) or avoid (anti-affinity).
                             type: object
                             required:
                               - labelSelector
@@ -678,7 +678,7 @@ spec:
                                 minimum: 1
                                 maximum: 100
                               runAffinityTerm:
-                                description: Selects a set of Runs, and the topology domain in which this Run is placed with them or apart from them.
+                                description: Selects the Runs that this Run should share a Pod with (affinity) or avoid (anti-affinity).
                                 type: object
                                 required:
                                   - labelSelector
@@ -737,7 +737,7 @@ spec:
                   type: object
                   properties:
                     requests:
-                      description: "Amount of the Pod's logical capacity that the Run uses, in whole numbers. Defaults to `runs: 1`."
+                      description: "Amount of each resource in the Runtime's `spec.capacity` that the Run uses, in whole numbers. Defaults to `runs: 1`."
                       type: object
                       maxProperties: 16
                       additionalProperties:
@@ -781,7 +781,7 @@ spec:
                         type: string
                         maxLength: 32768
                       valueFrom:
-                        description: Reads the value from a Secret or ConfigMap that the Runtime lists.
+                        description: Reads the value from a Secret or ConfigMap, which must be listed in the Runtime's spec.
                         type: object
                         x-kubernetes-validations:
                           - rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
@@ -941,7 +941,7 @@ spec:
                   format: int64
                   minimum: 0
                 attempt:
-                  description: Number of the current attempt. It is incremented each time an agent claims the Run.
+                  description: Number of the current attempt. It is incremented each time a Pod starts the Run.
                   type: integer
                   minimum: 0
                 attempts:

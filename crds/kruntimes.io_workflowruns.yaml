@@ -38,7 +38,7 @@ spec:
         - name: Gate
           type: string
           jsonPath: .status.jobs.*.steps[?(@.phase=="Suspended")].name
-          description: Gate that is waiting to be resumed.
+          description: Gate (approval step) that is waiting to be resumed.
         - name: Lacks
           type: string
           jsonPath: .status.conditions[?(@.reason=="WorkspaceCapacity")].reason
@@ -158,7 +158,7 @@ spec:
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
                       outputs:
-                        description: Outputs of the job, by name. Jobs that need this job can read them.
+                        description: Outputs of the job, by name. Jobs that list this job in `needs` can read them.
                         type: object
                         maxProperties: 64
                         additionalProperties:
@@ -221,7 +221,7 @@ spec:
                               pattern: ^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
                               maxLength: 63
                             name:
-                              description: Name of the step. If `id` is not set, the identifier is derived from this name and contains no spaces.
+                              description: Name of the step. If `id` is not set, the identifier is this name without its spaces.
                               type: string
                               maxLength: 256
                             if:
@@ -279,7 +279,7 @@ spec:
                                     minLength: 1
                                     maxLength: 512
                                   path:
-                                    description: Destination path, relative to the working directory. For several artifacts, this is the directory that receives them.
+                                    description: Destination path, relative to the working directory. If you download several artifacts, this is the destination directory.
                                     type: string
                                     pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
@@ -368,7 +368,7 @@ spec:
                         type: string
                         maxLength: 256
                       container:
-                        description: Container image, as a string or as `{image, env}`. The job runs on the Runtime that is named after the image.
+                        description: Container image, as a string or as `{image, env}`. The job runs on the Runtime whose name is derived from the image name.
                         x-kubernetes-preserve-unknown-fields: true
                       services:
                         description: Service containers that run for the duration of the job, each as `{image, env, ports, options}`.
@@ -522,7 +522,7 @@ spec:
                   type: integer
                   minimum: 1
                 inputs:
-                  description: Inputs that are used instead of `spec.inputs`, after a Retry changed them.
+                  description: Effective inputs after a Retry action has changed them. They take precedence over `spec.inputs`.
                   type: object
                   maxProperties: 64
                   x-kubernetes-preserve-unknown-fields: true
@@ -542,7 +542,7 @@ spec:
                     - Stop
                     - Terminate
                 appliedActions:
-                  description: Write-ahead record of the WorkflowActions that have been processed, but whose status may not have been written yet.
+                  description: WorkflowActions that the controller has processed but may not have marked as finished yet. This list prevents a request from being applied twice.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: map
@@ -713,14 +713,14 @@ spec:
                               type: string
                               format: date-time
                       opened:
-                        description: The most recent Retry of the WorkflowRun that restarted this job. The job's `retry` limit counts attempts from that point.
+                        description: The most recent Retry action that restarted this job. Earlier attempts do not count toward the job's `retry` limit.
                         type: object
                         required:
                           - runAttempt
                           - attempt
                         properties:
                           runAttempt:
-                            description: Attempt number of the WorkflowRun that the Retry started.
+                            description: Attempt number of the WorkflowRun after the Retry action.
                             type: integer
                             minimum: 1
                           attempt:

@@ -33,7 +33,8 @@ const framing = {
   name: framingHeader,
   in: "header",
   schema: { const: "1" },
-  description: "Requests a framed stream, in which a handler can report a failure after its first item.",
+  description:
+    "Requests the response as length-prefixed frames, so that an error can be reported after streaming has begun.",
 };
 const anything = { "*/*": { schema: {} } };
 const answered = {

@@ -236,7 +236,7 @@ test("a token file goes with impersonation: groups, uid and extra fields too", a
     "impersonate-extra-example.com%2Fscopes": ["a", "b"],
   });
   const half = await write("half", config({ server: "https://example.test" }, { token: "t", "as-groups": ["ops"] }));
-  expect(() => loadClusterAccess({ file: half })).toThrow("without as");
+  expect(() => loadClusterAccess({ file: half })).toThrow("without the field as");
 });
 
 test("repeated headers arrive as repeated headers", async () => {

@@ -248,7 +248,7 @@ function checkTimes(leaseDurationMs: number, renewDeadlineMs: number, retryPerio
   if (renewDeadlineMs <= JITTER * retryPeriodMs) {
     throw new Error(
       `renewDeadline (${renewDeadlineMs} ms) must be longer than ${JITTER} x retryPeriod (${retryPeriodMs} ms): ` +
-        "otherwise one slow renewal loses the lease",
+        "otherwise a single slow renewal would cause the leader to lose the lease",
     );
   }
 }

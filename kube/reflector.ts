@@ -152,11 +152,11 @@ export class Reflector<T extends KubeObject> {
       for (const [i, item] of page.items.entries()) {
         // Servers that ignore the limit must not block the event loop.
         if (i > 0 && i % PAGE_SIZE === 0) await sleep(clock, 0, signal);
-        if (signal.aborted) throw new TransportError("stopped during the list");
+        if (signal.aborted) throw new TransportError("the reflector was stopped while it was listing objects");
         keys.add(keyOf(item));
         this.#guard("list", item, () => store.upsertListed(item));
       }
-      if (signal.aborted) throw new TransportError("stopped during the list");
+      if (signal.aborted) throw new TransportError("the reflector was stopped while it was listing objects");
       token = page.metadata.continue || undefined;
       if (token !== undefined) continue;
       store.listed(keys, begun);

@@ -70,7 +70,7 @@ const chart = base.createStateConfig({
             guard: { type: "isKnown", params: ({ event }) => event },
             target: "Executing",
             description:
-              "The agent restarted, and the executor still has the attempt, which is either running or finished.",
+              "The agent restarted, and the executor still has a record of the attempt, which is either running or finished.",
             meta: { writer: "agent" },
           },
           {
@@ -78,7 +78,7 @@ const chart = base.createStateConfig({
             target: "Preparing",
             actions: "prepare",
             description:
-              "The agent restarted after it claimed the Run. The executor has not restarted since the claim, and never received the attempt.",
+              "The agent restarted after it claimed the Run, but before it asked the executor to start the program.",
             meta: { writer: "agent" },
           },
           {
@@ -101,7 +101,7 @@ const chart = base.createStateConfig({
         CLAIMED: {
           target: "Preparing",
           actions: "prepare",
-          description: "The claim is stored. The attempt exists from this point on.",
+          description: "The claim is stored in the Run's status, which begins the attempt.",
           meta: { writer: "agent" },
         },
         FENCED: {
@@ -157,7 +157,7 @@ const chart = base.createStateConfig({
             },
             withExecutor: {
               description:
-                "The executor has, or may have, the attempt. Its processes are stopped before any result is reported.",
+                "The program is running or may have started. Its processes are stopped before any result is reported.",
               states: {
                 Starting: {
                   description: "The agent is asking the executor to start the program.",
@@ -320,7 +320,7 @@ const chart = base.createStateConfig({
           target: "Reporting",
           actions: [remember(moves.failToSalvage), "report"],
           description:
-            "The outputs are invalid or exceed a limit. The message reports this, and the failure reason does not change.",
+            "The outputs are invalid or exceed a limit. The status message mentions the problem, but the Run keeps its original failure reason.",
           meta: { writer: "agent" },
         },
         FENCED: {

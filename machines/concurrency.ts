@@ -43,38 +43,38 @@ export const concurrencyMachine = setup({
         WAIT: {
           guard: { type: "waitIsNews", params: ({ event }) => event },
           actions: write(say),
-          description: "The status message names the member that this one is waiting for.",
+          description: "The status message shows which other run or job in the group is in progress.",
           meta: { writer: "controller" },
         },
         PROCEED: {
           target: "InProgress",
           actions: write(proceed),
-          description: "No other member is ahead of this one.",
+          description: "No other run or job in the group is ahead of this one.",
           meta: { writer: "controller" },
         },
         SUPERSEDE: {
           target: "Cancelled",
           actions: write(say),
           description:
-            "A newer member has replaced this one, or this member would have to wait for the run that it belongs to.",
+            "The run or job was replaced by a newer one in the group, or it would have to wait for its own parent.",
           meta: { writer: "controller" },
         },
       },
     },
     InProgress: {
-      description: "The run or job holds the group until it finishes.",
+      description: "The run or job is in progress. Others in the group wait until it finishes.",
       on: {
         SUPERSEDE: {
           target: "Cancelling",
           actions: write(say),
-          description: "A newer member specifies cancel-in-progress.",
+          description: "A newer run or job in the group specifies cancel-in-progress.",
           meta: { writer: "controller" },
         },
       },
     },
     Cancelling: {
       tags: ["terminal"],
-      description: "The run or job is being stopped. The next member waits until cleanup is complete.",
+      description: "The run or job is being stopped. The next run or job in the group waits until cleanup is complete.",
     },
     Cancelled: { tags: ["terminal"], description: "The run or job is cancelled before it starts." },
   },

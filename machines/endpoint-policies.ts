@@ -101,7 +101,7 @@ function gatewayAddressPolicy({ namespace, name }: Release): AdmissionPolicy {
       {
         expression: `${isGateway} || (${isUnchanged}) || variables.isPolicyAdmin`,
         messageExpression:
-          "request.userInfo.username + ' may not set the address or the CA of the gateway, because clients send their tokens there; change the chart values gateway.url and gateway.tls instead'",
+          "request.userInfo.username + ' may not set the address or the CA of the gateway, because clients send their tokens to that address; change the chart values gateway.url and gateway.tls instead'",
         reason: "Forbidden",
       },
     ],

@@ -116,13 +116,14 @@ export const jobWorkflowMachine = setup({
         START: {
           target: "Running",
           actions: [write(order), "createWorkflowRun"],
-          description: "A slot is free. The controller records the name of the child WorkflowRun and then creates it.",
+          description:
+            "spec.parallelism allows another job. The controller records the name of the child WorkflowRun and then creates it.",
           meta: { writer: "controller" },
         },
         SKIP: {
           target: "Skipped",
           actions: write(moves.close),
-          description: "The workflow is stopping before the job got a slot.",
+          description: "The workflow began to stop before the job could start.",
           meta: { writer: "controller", reason: moves.jobSkipReasons },
         },
       },

@@ -38,13 +38,13 @@ export const jobMachine = charts.createMachine({
         START: {
           target: "Running",
           actions: write(moves.start),
-          description: "A slot is free, so the first step can start.",
+          description: "spec.parallelism allows another job, so the first step can start.",
           meta: { writer: "controller" },
         },
         SKIP: {
           target: "Skipped",
           actions: write(moves.end),
-          description: "The workflow is stopping before the job got a slot.",
+          description: "The workflow began to stop before the job could start.",
           meta: { writer: "controller", reason: moves.jobSkipReasons },
         },
         ...whileQueued,
@@ -58,15 +58,14 @@ export const jobMachine = charts.createMachine({
             guard: { type: "aGateWaits", params: ({ event }) => event },
             target: "Suspended",
             actions: write(moves.followSteps),
-            description:
-              "A gate has started waiting. The artifacts of a successful step replace earlier artifacts with the same name.",
+            description: "A gate has started waiting. The artifacts of the steps that succeeded are recorded.",
             meta: { writer: "controller", reason: "WaitsForResume" },
           },
           {
             guard: { type: "stepsChanged", params: ({ event }) => event },
             actions: write(moves.followSteps),
             description:
-              "The status of a step changed. The artifacts of a successful step replace earlier artifacts with the same name.",
+              "The status of a step changed. If the step succeeded, its artifacts are recorded and replace earlier artifacts with the same name.",
             meta: { writer: "controller" },
           },
         ],

@@ -15,7 +15,7 @@ export function childrenPolicy(controller: string, mayOverride: string): Admissi
   const owners = (object: string) => `${controllersOf(object, "WorkflowRun")}.map(o, o.uid)`;
   return {
     name: "workflowruns-children",
-    description: "Only the controller can create objects that a WorkflowRun controls.",
+    description: "Only the kruntimes controller can create objects whose controller owner is a WorkflowRun.",
     rules: [
       {
         apiGroups: [group],

@@ -131,7 +131,7 @@ export const persistentWorkspaceMachine = setup({
             target: "Released",
             actions: [write(moves.release), "requestDeletion"],
             description:
-              "The workspace has been unused for its TTL. The controller closes it to new Runs and then requests its deletion.",
+              "The workspace has been unused for its TTL. The controller stops new Runs from using the workspace, and then deletes it.",
             meta: { writer: "controller", reason: "TTLExpired" },
           },
           {
@@ -151,7 +151,7 @@ export const persistentWorkspaceMachine = setup({
         UNUSED: {
           guard: { type: "wasUsed", params: ({ event }) => event },
           actions: write(moves.unused),
-          description: "The last active Run has finished. The TTL counts from the time it finished.",
+          description: "The last active Run has finished. The workspace's TTL starts at that time.",
           meta: { writer: "controller", reason: "Unused" },
         },
         POD_READY: {
@@ -196,7 +196,7 @@ export const persistentWorkspaceMachine = setup({
         NOT_DELETED: {
           actions: "requestDeletion",
           description:
-            "The status was written, but the deletion was never requested. The controller requests it again.",
+            "The workspace is marked as Released, but has not been deleted yet. The controller deletes it now.",
           meta: { writer: "controller" },
         },
         FINALIZER_LEFT: {
@@ -223,13 +223,13 @@ export const persistentWorkspaceMachine = setup({
           guard: { type: "wasUsed", params: ({ event }) => event },
           actions: write(moves.unused),
           description:
-            "The last active Run has finished. The TTL counts from the time it finished, as for a bound workspace.",
+            "The last active Run has finished. The workspace's TTL starts at that time, as it does for a bound workspace.",
           meta: { writer: "controller", reason: "Unused" },
         },
         NOT_DELETED: {
           actions: "requestDeletion",
           description:
-            "The workspace has been unused for its TTL. The controller requests its deletion, which does not need a Pod.",
+            "The workspace has been unused for its TTL. The controller deletes the workspace, even though its Pod no longer exists.",
           meta: { writer: "controller" },
         },
         FINALIZER_LEFT: {

@@ -110,7 +110,7 @@ const kept = (field: string) =>
 const runFences: readonly Rule[] = [
   {
     rule: `variables.writer != 'agent' || (${isAssigned} && ${isAgentOf(`${oldStatus}.assignedPod`, `${oldStatus}.assignedPodUID`)})`,
-    messageExpression: `'only the agent of the assigned Pod may write the status of a Run, using the token of that Pod; this Run is assigned to ' + (has(${oldStatus}.assignedPod) ? 'Pod ' + ${oldStatus}.assignedPod : 'no Pod')`,
+    messageExpression: `'an agent may only write the status of Runs that are assigned to its own Pod, and must use the token of that Pod; this Run is assigned to ' + (has(${oldStatus}.assignedPod) ? 'Pod ' + ${oldStatus}.assignedPod : 'no Pod')`,
   },
   {
     rule: `variables.writer != 'agent' || (${["assignedPod", "assignedPodUID", "assignmentEpoch"].map(kept).join(" && ")})`,

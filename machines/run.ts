@@ -124,7 +124,7 @@ const chart = base.createStateConfig({
           target: "Scheduled",
           actions: write(moves.assignTo),
           description:
-            "The scheduler has chosen a Pod. The assignment epoch is incremented, and the reason for waiting is cleared.",
+            "The scheduler has chosen a Pod. status.assignmentEpoch is incremented, and status.reason is cleared.",
           meta: { writer: "scheduler" },
         },
         CANCEL: {
@@ -144,7 +144,7 @@ const chart = base.createStateConfig({
           target: "Failed",
           actions: write(moves.fail, { reason: "RuntimeDeleted" }),
           description:
-            "The Run's Runtime was deleted. A Run that has never been scheduled waits for the Runtime instead.",
+            "The Run's Runtime was deleted. This applies only to Runs that were scheduled before; other Runs wait for the Runtime.",
           meta: { writer: "controller", reason: "RuntimeDeleted" },
         },
       },
@@ -319,7 +319,7 @@ const chart = base.createStateConfig({
             target: "Timeout",
             actions: write(moves.fail),
             description:
-              "spec.timeout, the lease or the idle timeout has expired, and the Run's processes have exited.",
+              "spec.timeout, leaseTimeoutSeconds or idleTimeoutSeconds has expired, and the Run's processes have exited.",
             meta: { writer: "agent", reason: "Timeout" },
           },
           {

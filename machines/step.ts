@@ -113,7 +113,7 @@ export const stepMachine = setup({
         CHILD_CANCELLED: {
           target: "Failed",
           actions: write(moves.fail, { reason: "Cancelled" }),
-          description: "The Run was cancelled directly, not by the workflow.",
+          description: "A user or another program cancelled the step's Run.",
           meta: { writer: "controller", reason: "Cancelled" },
         },
         REPLACE: [

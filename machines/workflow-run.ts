@@ -59,12 +59,12 @@ const chart = charts.createStateConfig({
   states: {
     Pending: {
       description:
-        "The job graph is not known yet. The controller is fetching, validating and snapshotting the templates.",
+        "The controller is fetching and validating the Workflows and Actions that the run uses, and saving a snapshot of them.",
       on: {
         FREEZE: {
           actions: { type: "createSnapshot", params: ({ event }) => event },
           description:
-            "The run refers to templates. The controller stores a snapshot of them, and the next reconcile starts from that snapshot.",
+            "The controller saves a snapshot of the Workflows and Actions that the run uses. The next reconcile reads that snapshot.",
           meta: { writer: "controller" },
         },
         START: [
@@ -73,7 +73,7 @@ const chart = charts.createStateConfig({
             target: "Suspended",
             actions: write(moves.start),
             description:
-              "The job graph is known. The jobs are added to the status and the timeout starts counting, but no job starts.",
+              "The run starts suspended. Its jobs are added to the status and the timeout starts counting, but no job starts.",
             meta: { writer: "controller" },
           },
           {
@@ -122,7 +122,7 @@ const chart = charts.createStateConfig({
         INVALID: {
           target: "Failed",
           actions: write(moves.fail),
-          description: "The workflow is invalid, or refers to something that does not exist.",
+          description: "The workflow is invalid, or refers to an object that does not exist.",
           meta: { writer: "controller", reason: moves.invalidReasons },
         },
       },
@@ -350,13 +350,14 @@ const chart = charts.createStateConfig({
   on: {
     RECORD_ACTIONS: {
       actions: write(moves.record),
-      description: "The results of WorkflowActions are recorded here before their status is updated.",
+      description:
+        "The result of each WorkflowAction is recorded in the run's status before the WorkflowAction itself is updated.",
       meta: { writer: "controller" },
     },
     FORGET_ACTIONS: {
       guard: { type: "knowsAny", params: ({ event }) => event },
       actions: write(moves.forgetActions),
-      description: "The records of WorkflowActions that have been updated or deleted are removed.",
+      description: "WorkflowActions that have finished or were deleted are removed from status.appliedActions.",
       meta: { writer: "controller" },
     },
   },

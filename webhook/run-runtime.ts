@@ -23,7 +23,7 @@ function referenceErrors(run: Run, runtime: RuntimeSpec): FieldError[] {
     .map((reference) => ({
       path: reference.path,
       message: `Runtime ${run.spec.runtime} does not list ${reference.kind} ${reference.name}`,
-      advice: `Add it to spec.${listedIn[reference.kind]} of the Runtime, or use one that is already listed.`,
+      advice: `Add it to spec.${listedIn[reference.kind]} of the Runtime, or use a ${reference.kind} that is already listed.`,
       type: "FieldValueForbidden",
     }));
 }

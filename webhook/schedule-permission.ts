@@ -23,6 +23,9 @@ export async function judgeSchedule(
       message: `${needs}; ask your administrator for that permission, or remove the schedule`,
     };
   } catch (error) {
-    return { kind: "undecided", message: `${needs}, which could not be checked: ${asError(error).message}` };
+    return {
+      kind: "undecided",
+      message: `${needs}, but the permission could not be checked: ${asError(error).message}`,
+    };
   }
 }

@@ -154,7 +154,7 @@ const failures: Record<
     run: `echo \${{ steps.first.outputs.nope }}`,
     outputs: { x: "1", y: "2" },
     reason: "ExpressionFailed",
-    want: /^step "Step_B": \$\{\{ steps\.first\.outputs\.nope \}\} at 1:6: steps\.first\.outputs has no "nope"; it has x and y$/,
+    want: /^step "Step_B": \$\{\{ steps\.first\.outputs\.nope \}\} at 1:6: steps\.first\.outputs has no "nope"; available keys: x and y$/,
   },
   "a value with a NUL": {
     run: `echo \${{ steps.first.outputs.x }}`,

@@ -59,7 +59,7 @@ function nameErrors(name: string, path: string): FieldError[] {
   }
   if (!isReservedVariable(name)) return [];
   const advice = "Choose another name. HOME, TMPDIR and names that start with KRUNTIME_ are reserved.";
-  return [forbidden(path, `${name} is set by the platform`, advice)];
+  return [forbidden(path, `${name} is set by kruntimes`, advice)];
 }
 
 /** Compiles the outputs of a job, which map names to strings. */

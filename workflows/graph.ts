@@ -49,7 +49,7 @@ export function buildGraph(jobs: Readonly<Record<string, GraphJob>>, path: strin
       invalid(
         under(path, last, "needs", index),
         `jobs wait for each other: ${[...cycle, cycle[0]].join(" -> ")}`,
-        "Remove one of these needs to break the dependency cycle.",
+        "Remove one of these dependencies from needs to break the cycle.",
       ),
     );
   }

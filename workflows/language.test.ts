@@ -114,7 +114,7 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
     want: [/"env" is not available in this job field/],
   },
   "a name that no shell can read": { yaml: job("env: {a-b: x}"), want: [/"a-b" is not a valid variable name/] },
-  "a name of the platform": { yaml: job("env: {KRUNTIME_X: x}"), want: [/KRUNTIME_X is set by the platform/] },
+  "a name of the platform": { yaml: job("env: {KRUNTIME_X: x}"), want: [/KRUNTIME_X is set by kruntimes/] },
   "a variable that is a list": {
     yaml: job("env: {A: [x]}"),
     want: [/^spec\.jobs\.a\.env\.A: the value of a variable must be a scalar$/],

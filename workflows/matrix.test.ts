@@ -93,7 +93,7 @@ const cases: Record<string, { matrix: unknown; want: unknown }> = {
   },
   "an exclude of a key that is not there": {
     matrix: { a: [1], exclude: [{ b: 1 }] },
-    want: "exclude names a key that the matrix does not have",
+    want: "exclude uses a key that is not in the matrix",
   },
   "nothing left": { matrix: { a: [1], exclude: [{ a: 1 }] }, want: "the matrix has no combinations left" },
   "nothing at all": { matrix: {}, want: "the matrix has no combinations left" },

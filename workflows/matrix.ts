@@ -64,11 +64,7 @@ export function expandMatrix(job: string, matrix: unknown): Instances {
   );
   if (unknown >= 0) {
     const known = lists.length === 0 ? "none" : lists.map(([key]) => key).join(", ");
-    return failed(
-      "exclude names a key that the matrix does not have",
-      ["exclude", unknown],
-      `Available keys: ${known}.`,
-    );
+    return failed("exclude uses a key that is not in the matrix", ["exclude", unknown], `Available keys: ${known}.`);
   }
   const size = lists.reduce((product, [, values]) => product * values.length, lists.length === 0 ? 0 : 1);
   if (size > maxInstances || (include as Values[]).length > maxInstances)

@@ -43,9 +43,9 @@ const broken: Record<string, { text: string; message: RegExp }> = {
   "no operator": { text: "deploy", message: /"deploy" is not a valid selector term/ },
   "no field": { text: "=x", message: /no field ""/ },
   "sets are not known": { text: "phase in (A)", message: /is not a valid selector term/ },
-  "a second equals sign": { text: "name=a=b", message: /escape a backslash/ },
-  "a backslash before another character": { text: "name=a\\b", message: /escape a backslash/ },
-  "a backslash at the end": { text: "name=a\\", message: /escape a backslash/ },
+  "a second equals sign": { text: "name=a=b", message: /unescaped backslash, comma or equals sign/ },
+  "a backslash before another character": { text: "name=a\\b", message: /unescaped backslash, comma or equals sign/ },
+  "a backslash at the end": { text: "name=a\\", message: /unescaped backslash, comma or equals sign/ },
 };
 
 test.each(Object.entries(broken))("%s is refused", (_, { text, message }) => {

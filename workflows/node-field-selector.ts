@@ -40,7 +40,7 @@ export function parseNodeFieldSelector(text: string): ParsedSelector {
     if (value === undefined) {
       return {
         ok: false,
-        message: `"${part.trim()}": escape a backslash, comma or equals sign in a value as \\\\, \\, or \\=`,
+        message: `"${part.trim()}": the value contains an unescaped backslash, comma or equals sign; put a backslash before that character`,
       };
     }
     terms.push({ field: known, equal: operator !== "!=", value });

@@ -27,7 +27,7 @@ test("an output without a value is an error that says which", () => {
   expect(evaluateOutputs(plan({ a: text }), values({ x: "1" }))).toEqual({
     ok: false,
     reason: "ExpressionFailed",
-    message: expect.stringMatching(/^output "a": .*has no "v"; it has x$/),
+    message: expect.stringMatching(/^output "a": .*has no "v"; available keys: x$/),
   });
 });
 
@@ -42,7 +42,7 @@ test("outputs over the limits are errors that say by how much", () => {
   expect(evaluateOutputs(plan(Object.fromEntries(names)), big)).toMatchObject({
     ok: false,
     reason: "OutputsTooLarge",
-    message: expect.stringMatching(/^output "o7" .* above the total limit of 65536$/),
+    message: expect.stringMatching(/^output "o7" .* would exceed the limit of 65536$/),
   });
 });
 

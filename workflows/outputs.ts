@@ -23,7 +23,7 @@ export function evaluateOutputs(outputs: ReadonlyMap<string, Template>, values: 
       const limit =
         result.value.length > maxOutput
           ? `but the limit is ${maxOutput}`
-          : `which brings all outputs above the total limit of ${maxOutputs}`;
+          : `and the total size of all outputs would exceed the limit of ${maxOutputs}`;
       return {
         ok: false,
         reason: "OutputsTooLarge",

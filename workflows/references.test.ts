@@ -69,10 +69,14 @@ test("without a name all that fit are taken; a name and a pattern together are r
 });
 
 const sources: Record<string, { from: string; message: RegExp; advice: RegExp }> = {
-  "another form": { from: "build.dist", message: /does not name an artifact/, advice: /jobs\.JOB\.artifacts\.NAME/ },
+  "another form": {
+    from: "build.dist",
+    message: /is not a valid artifact reference/,
+    advice: /jobs\.JOB\.artifacts\.NAME/,
+  },
   "an expression": {
     from: `\${{ jobs.build.artifacts.x }}`,
-    message: /does not name an artifact/,
+    message: /is not a valid artifact reference/,
     advice: /jobs\.JOB\.artifacts\.NAME/,
   },
   "a job that is not there": {

@@ -54,7 +54,9 @@ export function checkArtifacts(
     if ("message" in source) errors.push(invalid(`${at}.from`, source.message, source.advice));
     else if (source.name !== undefined && pattern !== undefined) {
       const advice = `Use from: jobs.${source.job}.artifacts, or remove pattern.`;
-      errors.push(forbidden(`${at}.pattern`, "pattern cannot be used when from names a single artifact", advice));
+      errors.push(
+        forbidden(`${at}.pattern`, "pattern cannot be used when the from field refers to a single artifact", advice),
+      );
     } else {
       const isPattern = source.name === undefined;
       const field = `${at}.${isPattern ? "pattern" : "from"}`;
@@ -95,7 +97,7 @@ function checkSource(
   const reference = parseArtifactReference(from);
   if (reference === undefined) {
     return {
-      message: `"${from}" does not name an artifact`,
+      message: `"${from}" is not a valid artifact reference`,
       advice: "Use jobs.JOB.artifacts.NAME, for example jobs.build.artifacts.dist.tgz.",
     };
   }
@@ -119,7 +121,7 @@ function checkSource(
   if (jobs[job]?.steps === undefined) {
     return {
       message: `job "${job}" calls a Workflow, so it has no artifacts`,
-      advice: "Only jobs with steps produce artifacts. Use outputs to get values from a job with uses.",
+      advice: "Only jobs with steps produce artifacts. To get values from a called Workflow, use its outputs.",
     };
   }
   const violation = name === undefined || name.includes("${{") ? undefined : checkArtifactName(name);

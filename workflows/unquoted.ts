@@ -8,7 +8,7 @@ import { languageOf } from "./script/language.ts";
 
 const problem = {
   message: "this value is unquoted, but the shell still receives it as a single word, even if it contains spaces",
-  advice: 'Put "..." around the expression, or use words(...) inside the braces to split the value into words.',
+  advice: "Put double quotes around the expression. To split the value into words instead, wrap it in words(...).",
 };
 
 /** Values in scripts of which the author may think that the shell splits them. What never has a space is not mentioned. */

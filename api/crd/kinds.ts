@@ -95,7 +95,7 @@ const run: KindEntry = {
   selectable: [".spec.runtime", ".status.phase", ".status.assignedPod"],
   conditions: {
     Succeeded: "True if the Run succeeded, and False if it did not. Absent until the Run finishes.",
-    Finished: "The Run has finished, with any outcome. Absent until then.",
+    Finished: "The Run has finished, with any outcome. The condition is absent before that.",
     Scheduled: "False while the Run is waiting for a Pod. The reason explains why.",
     Ready: "The function or session is accepting requests.",
   },
@@ -124,7 +124,7 @@ const runtime: KindEntry = {
   name: {
     maxLength: maxRuntimeName,
     pattern: patterns.label,
-    why: "Pod names consist of this name, a hash and an ID, and are limited to 63 characters without dots",
+    why: "this name becomes part of Pod names, which are limited to 63 characters and cannot contain dots",
   },
   scale: true,
 };
@@ -190,7 +190,11 @@ const workflowRun: KindEntry = {
     text("Workflow", ".spec.workflowRef.name", "Workflow that is executed. Empty if the jobs are defined inline."),
     phase,
     reason,
-    text("Gate", '.status.jobs.*.steps[?(@.phase=="Suspended")].name', "Gate that is waiting to be resumed."),
+    text(
+      "Gate",
+      '.status.jobs.*.steps[?(@.phase=="Suspended")].name',
+      "Gate (approval step) that is waiting to be resumed.",
+    ),
     text("Lacks", `${lacking}.reason`, "Machine-readable reason why a job is waiting."),
     text("Progress", ".status.progress", "Number of finished jobs and total number of jobs."),
     age,
@@ -200,7 +204,7 @@ const workflowRun: KindEntry = {
   selectable: [],
   conditions: {
     Succeeded: "True if the run succeeded, and False if it did not. Absent until the run finishes.",
-    Finished: "The run has finished, with any outcome. Absent until then.",
+    Finished: "The run has finished, with any outcome. The condition is absent before that.",
     Suspended: "The run is suspended, so nothing new starts.",
     WorkspaceReady: "The workspaces of all running jobs are available.",
   },
@@ -225,7 +229,7 @@ const workflowAction: KindEntry = {
   selectable: [],
   conditions: {
     Succeeded: "True if the request was applied, and False if it was rejected. Absent until it is processed.",
-    Finished: "The request has been processed, with any outcome. Absent until then.",
+    Finished: "The request has been processed, with any outcome. The condition is absent before that.",
   },
 };
 

@@ -91,10 +91,7 @@ export const StepSpec = Type.Object(
       }),
     ),
     name: Type.Optional(
-      Expression(
-        "Name of the step. If `id` is not set, the identifier is derived from this name and contains no spaces.",
-        256,
-      ),
+      Expression("Name of the step. If `id` is not set, the identifier is this name without its spaces.", 256),
     ),
     if: Condition(),
     env: Env(),
@@ -122,7 +119,7 @@ export const StepSpec = Type.Object(
             }),
           ),
           path: WorkingPath(
-            "Destination path, relative to the working directory. For several artifacts, this is the directory that receives them.",
+            "Destination path, relative to the working directory. If you download several artifacts, this is the destination directory.",
           ),
         }),
         { description: "Artifacts of earlier jobs to download before the step starts.", maxItems: 32 },
@@ -203,7 +200,7 @@ export const JobSpec = Type.Object(
     env: Env(),
     outputs: Type.Optional(
       MapOf(Expression("Expression that computes the output from the job's steps."), {
-        description: "Outputs of the job, by name. Jobs that need this job can read them.",
+        description: "Outputs of the job, by name. Jobs that list this job in `needs` can read them.",
         maxProperties: 64,
       }),
     ),
@@ -241,7 +238,7 @@ export const JobSpec = Type.Object(
     container: Type.Optional(
       AnyValue({
         description:
-          "Container image, as a string or as `{image, env}`. The job runs on the Runtime that is named after the image.",
+          "Container image, as a string or as `{image, env}`. The job runs on the Runtime whose name is derived from the image name.",
       }),
     ),
     services: Type.Optional(

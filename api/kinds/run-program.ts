@@ -20,7 +20,7 @@ export const Source = Type.Object(
     ),
     credentialsSecretName: Type.Optional(
       ObjectName(
-        "Name of a Secret with Git credentials, which must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.",
+        "Name of a Secret with Git credentials. The Secret must be listed in the Runtime's `spec.secrets`. For HTTPS, it contains `username` and `password`, or `token`. For SSH, it contains `ssh-privatekey` and `known_hosts`.",
       ),
     ),
   },
@@ -57,12 +57,14 @@ export const Mode = Type.Object(
                   }),
                 ),
                 maskedSecret: Type.Optional(
-                  ObjectName("Name of a Secret whose values are masked, provided that the Runtime lists the Secret."),
+                  ObjectName(
+                    "Name of a Secret whose values are masked in logs. This has an effect only if the Secret is in the Runtime's `spec.secrets`.",
+                  ),
                 ),
               },
               {
                 description:
-                  "Shares environment variables and masked values with the other Runs in the workspace that set this field. Processes that these Runs leave behind keep running until the workspace is given a TTL or is deleted.",
+                  "Shares environment variables and masked values with the other Runs in the workspace that set this field. Background processes of these Runs keep running until you set a TTL on the workspace or delete the workspace.",
               },
             ),
           ),
@@ -158,7 +160,7 @@ export const Mode = Type.Object(
           ),
           operationTimeout: Type.Optional(
             Duration(
-              "Default timeout of a command (default 5m). If set, it also applies to terminals. A command can specify a longer or shorter timeout. Background commands have no default timeout.",
+              "Timeout for commands that do not specify a timeout. Defaults to 5m. It applies to terminals only if you set this field. Background commands have no default timeout.",
             ),
           ),
         },

@@ -81,8 +81,7 @@ const AffinityTerm = Type.Object(
     }),
   },
   {
-    description:
-      "Selects a set of Runs, and the topology domain in which this Run is placed with them or apart from them.",
+    description: "Selects the Runs that this Run should share a Pod with (affinity) or avoid (anti-affinity).",
   },
 );
 export type RunAffinityTerm = Static<typeof AffinityTerm>;
@@ -129,7 +128,7 @@ const EnvVar = Type.Object(
           ),
         },
         {
-          description: "Reads the value from a Secret or ConfigMap that the Runtime lists.",
+          description: "Reads the value from a Secret or ConfigMap, which must be listed in the Runtime's spec.",
           "x-kubernetes-validations": [
             {
               rule: "has(self.secretKeyRef) != has(self.configMapKeyRef)",
@@ -205,9 +204,9 @@ export const RunSpec = Type.Object(
       Type.Object(
         {
           runAffinity: Type.Optional(
-            AffinityRules("Rules that prefer or require Pods that are executing matching Runs."),
+            AffinityRules("Rules that schedule this Run on the same Pod as the selected Runs."),
           ),
-          runAntiAffinity: Type.Optional(AffinityRules("Rules that avoid Pods that are executing matching Runs.")),
+          runAntiAffinity: Type.Optional(AffinityRules("Rules that keep this Run off the Pods of the selected Runs.")),
         },
         { description: "Rules for scheduling this Run relative to other Runs." },
       ),
@@ -218,7 +217,7 @@ export const RunSpec = Type.Object(
           requests: Type.Optional(
             MapOf(Quantity(), {
               description:
-                "Amount of the Pod's logical capacity that the Run uses, in whole numbers. Defaults to `runs: 1`.",
+                "Amount of each resource in the Runtime's `spec.capacity` that the Run uses, in whole numbers. Defaults to `runs: 1`.",
               maxProperties: 16,
             }),
           ),
@@ -377,7 +376,7 @@ export const RunStatus = Type.Object(
     ),
     attempt: Type.Optional(
       Type.Integer({
-        description: "Number of the current attempt. It is incremented each time an agent claims the Run.",
+        description: "Number of the current attempt. It is incremented each time a Pod starts the Run.",
         minimum: 0,
       }),
     ),

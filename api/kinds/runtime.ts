@@ -90,7 +90,7 @@ const ArtifactStore = Type.Object(
           ),
           credentialsSecretName: Type.Optional(
             ObjectName(
-              "Name of a Secret with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, optionally, `AWS_SESSION_TOKEN`. It is mounted only into the agent. If not set, the Pod's identity is used.",
+              "Name of a Secret with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, optionally, `AWS_SESSION_TOKEN`. It is mounted only into the kruntimes agent container. If not set, the Pod's identity is used.",
             ),
           ),
           caBundle: Type.Optional(
@@ -190,7 +190,7 @@ export const RuntimeSpec = Type.Object(
           type: Type.Optional(
             Enum(["Injected", "Custom"], {
               description:
-                "How Runs are executed. With `Injected`, kruntimes adds its executor to your image. With `Custom`, the image implements the gRPC contract itself.",
+                "How Runs are executed. With `Injected`, kruntimes copies its own program launcher (the executor) into your container. With `Custom`, your image must implement the executor's gRPC API.",
               default: "Injected",
             }),
           ),
@@ -250,8 +250,7 @@ export const RuntimeSpec = Type.Object(
           ),
         },
         {
-          description:
-            "Pods that each serve a single Run with `isolation: Pod` and are then deleted. They are in addition to `replicas`.",
+          description: "Single-use Pods for Runs that set `isolation: Pod`. These Pods do not count toward `replicas`.",
           "x-kubernetes-validations": [
             {
               rule: "!has(self.warm) || !has(self.max) || self.warm <= self.max",
@@ -266,7 +265,8 @@ export const RuntimeSpec = Type.Object(
         {
           resources: Type.Optional(
             MapOf(Quantity(), {
-              description: "Logical resources that each Pod offers to Runs. Defaults to `runs: 2`.",
+              description:
+                "Named resources that each Pod offers to Runs, such as `runs` or a number of licenses. Defaults to `runs: 2`.",
               maxProperties: 16,
             }),
           ),
@@ -291,10 +291,14 @@ export const RuntimeSpec = Type.Object(
       ),
     ),
     secrets: Type.Optional(
-      NameList("Names of the Secrets that Runs may refer to. They are mounted only into the agent."),
+      NameList(
+        "Names of the Secrets that Runs may refer to. They are mounted only into the kruntimes agent container.",
+      ),
     ),
     configMaps: Type.Optional(
-      NameList("Names of the ConfigMaps that Runs may refer to. They are mounted only into the agent."),
+      NameList(
+        "Names of the ConfigMaps that Runs may refer to. They are mounted only into the kruntimes agent container.",
+      ),
     ),
     drain: Type.Optional(
       Type.Object(

@@ -24,7 +24,7 @@ export const WorkflowActionSpec = Type.Object(
         uid: Type.Optional(
           Type.String({
             description:
-              "UID of the WorkflowRun. If set, the request does not apply to another WorkflowRun with the same name.",
+              "UID of the WorkflowRun. If set, the request applies only to the WorkflowRun that has this UID.",
             maxLength: 64,
           }),
         ),
@@ -150,7 +150,10 @@ export const WorkflowActionStatus = Type.Object(
           name: ObjectName("Name of the WorkflowRun."),
           uid: Type.Optional(Type.String({ description: "UID of the WorkflowRun.", maxLength: 64 })),
         },
-        { description: "Reserved for future use. Refers to the WorkflowRun that a Retry recreated." },
+        {
+          description:
+            "Reserved for future use. It is intended to identify a WorkflowRun that a Retry action has recreated.",
+        },
       ),
     ),
     conditions: Type.Optional(Conditions()),

@@ -177,14 +177,14 @@ export const JobStatus = Type.Object({
     Type.Object(
       {
         runAttempt: Type.Integer({
-          description: "Attempt number of the WorkflowRun that the Retry started.",
+          description: "Attempt number of the WorkflowRun after the Retry action.",
           minimum: 1,
         }),
         attempt: Type.Integer({ description: "Number of the job's first attempt after the Retry.", minimum: 1 }),
       },
       {
         description:
-          "The most recent Retry of the WorkflowRun that restarted this job. The job's `retry` limit counts attempts from that point.",
+          "The most recent Retry action that restarted this job. Earlier attempts do not count toward the job's `retry` limit.",
       },
     ),
   ),
@@ -278,7 +278,7 @@ export const WorkflowRunStatus = Type.Object(
     ),
     inputs: Type.Optional(
       Opaque({
-        description: "Inputs that are used instead of `spec.inputs`, after a Retry changed them.",
+        description: "Effective inputs after a Retry action has changed them. They take precedence over `spec.inputs`.",
         maxProperties: 64,
       }),
     ),
@@ -304,7 +304,7 @@ export const WorkflowRunStatus = Type.Object(
         ["uid"],
         {
           description:
-            "Write-ahead record of the WorkflowActions that have been processed, but whose status may not have been written yet.",
+            "WorkflowActions that the controller has processed but may not have marked as finished yet. This list prevents a request from being applied twice.",
           maxItems: maxAppliedActions,
         },
       ),

@@ -62,9 +62,11 @@ export const ActionSpec = Type.Object(
 export type ActionSpec = Static<typeof ActionSpec>;
 
 const ObservedSchedule = Type.Object({
-  cron: Type.String({ description: "The cron line of the entry.", maxLength: 256 }),
-  hash: Type.String({ description: "Hash of the whole entry, which changes when you edit the entry.", maxLength: 64 }),
-  since: Time("When the entry was added or last edited. Only later times start a run."),
+  cron: Type.String({ description: "Cron expression of the schedule entry.", maxLength: 256 }),
+  hash: Type.String({ description: "Hash of the schedule entry, which is used to detect edits.", maxLength: 64 }),
+  since: Time(
+    "Time at which the schedule entry was added or last edited. Scheduled times before this time do not start a run.",
+  ),
 });
 export type ObservedSchedule = Static<typeof ObservedSchedule>;
 

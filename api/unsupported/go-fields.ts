@@ -3,7 +3,7 @@ import type { Kind } from "../crd/kinds.ts";
 import type { Structural } from "../crd/structural.ts";
 import type { Unsupported } from "./entry.ts";
 
-const message = "this field of the Go implementation of kruntimes is not supported";
+const message = "this field is not supported; it exists only in the Go implementation of kruntimes";
 
 const entry = (kind: Kind, path: string, advice: string): Unsupported => ({
   kind,
@@ -19,7 +19,7 @@ export const goEntries: readonly Unsupported[] = [
   entry(
     "Runtime",
     "port",
-    "Remove it. kruntimes adds its own executor to your image, so the image needs no gRPC server. Choose the language with spec.server.interpreter.",
+    "Remove it. Your image does not need a gRPC server, because kruntimes provides one. Choose the language with spec.server.interpreter.",
   ),
   entry(
     "Runtime",

@@ -7,7 +7,7 @@ type Advice = Readonly<Record<string, string>>;
 const entries = (kind: Kind, prefix: string, message: string, advice: Advice): Unsupported[] =>
   Object.entries(advice).map(([field, text]) => ({ kind, path: `${prefix}.${field}`, message, advice: text }));
 
-const permissions = "Remove it. A Run has no identity to grant permissions to.";
+const permissions = "Remove it. Runs do not get a token, so there are no permissions to configure.";
 
 /** Keys of GitHub Actions that have another form here. */
 const jobForeign: Advice = {

@@ -21,13 +21,7 @@ export function checkAmounts(
     }
     const value = wholeNumber(amount);
     if (value === undefined) {
-      return [
-        invalid(
-          field,
-          `${amount} is not a non-negative integer`,
-          "Logical capacity is counted in whole units, such as 1, 2 or 3.",
-        ),
-      ];
+      return [invalid(field, `${amount} is not a non-negative integer`, "Use a whole number, such as 1, 2 or 3.")];
     }
     if (name !== "runs" || value >= 1) return [];
     return [invalid(field, "runs must be at least 1", "Specify 1 or more, or omit runs.")];

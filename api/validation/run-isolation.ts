@@ -8,7 +8,7 @@ export const runIsolation: Rule<Run> = ({ spec }) =>
     .map((field) =>
       forbidden(
         "spec.isolation",
-        `an isolated Run cannot use spec.${field}, which schedules it among other Runs`,
+        `an isolated Run cannot use spec.${field}, because that field is for Runs that share Pods`,
         "Remove one of the two fields. Use artifacts to pass files to and from an isolated Run.",
       ),
     );

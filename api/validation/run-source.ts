@@ -22,7 +22,7 @@ export const runSource: Rule<Run> = ({ spec }) => {
           required(
             "spec.source.credentialsSecretName",
             "cloning over SSH requires a private key and known hosts",
-            "Specify a Secret that contains ssh-privatekey and known_hosts and that the Runtime lists, or use an HTTPS URL.",
+            "Specify a Secret with the keys ssh-privatekey and known_hosts, and add it to the Runtime's spec.secrets. Alternatively, use an HTTPS URL.",
           ),
         ]),
     ...(commitSHA === undefined || ref.test(commitSHA)
@@ -42,7 +42,8 @@ function checkURL(text: string): FieldError[] {
   const [, scheme, user = ""] = /^([A-Za-z]+):\/\/([^/]*)@/.exec(text) ?? [];
   // Over https a user alone is a token as often as a name.
   if (user.includes(":") || scheme?.toLowerCase() === "https") {
-    const advice = "Anyone who can read the Run would see them. Move them to a Secret, and set credentialsSecretName.";
+    const advice =
+      "Anyone who can read the Run would see the credentials. Move them to a Secret, and set credentialsSecretName.";
     return [forbidden(path, "the URL contains credentials", advice)];
   }
   if (url.test(text)) return [];

@@ -41,7 +41,7 @@ export const runtimeBucket: Rule<Runtime> = ({ spec }) => {
   }
   if (secret === undefined) return errors;
   const listed = (spec.secrets ?? []).flatMap((name, index) => (name === secret ? [`spec.secrets[${index}]`] : []));
-  const message = `Secret ${secret} holds the credentials of the artifact store, so programs could change the artifacts of other Runs`;
+  const message = `Secret ${secret} holds the credentials of the artifact store and must not be exposed to Runs, because they could use it to change each other's artifacts`;
   const shown = [...listed, ...usesOf(secret, spec.template.spec, "spec.template.spec")];
   return [...errors, ...shown.map((path) => forbidden(path, message, "Use a separate Secret for your programs."))];
 };

@@ -12,7 +12,7 @@ export const runtimeContainers: Rule<Runtime> = ({ spec }) => {
   const template: PodTemplate = spec.template;
   const [container] = template.spec.containers;
   if (container?.name !== podContainers.runtime) {
-    const advice = "Put the container that runs programs first and name it runtime.";
+    const advice = "Move the container that runs your scripts to the top of the list, and set its name to runtime.";
     return [invalid(`${first}.name`, `the first container must be named ${podContainers.runtime}`, advice)];
   }
   return [
@@ -78,6 +78,6 @@ function reservedPorts({ path, container }: At): FieldError[] {
     const { containerPort } = objectOf(port);
     if (!ourPorts.has(containerPort)) return [];
     const at = `${path}.ports[${index}].containerPort`;
-    return [forbidden(at, `port ${containerPort} is reserved for the agent`, "Choose another port.")];
+    return [forbidden(at, `port ${containerPort} is reserved for the kruntimes agent`, "Choose another port.")];
   });
 }

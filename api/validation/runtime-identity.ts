@@ -5,8 +5,8 @@ import { forbidden, type Rule } from "./rule.ts";
 
 /** Projected volume sources that expose the Pod's identity, which belongs to the agent. */
 const identities = {
-  serviceAccountToken: "this would expose the agent's token to programs",
-  podCertificate: "this would give programs a certificate with the agent's identity",
+  serviceAccountToken: "this volume would expose the token of the kruntimes agent to programs in the Pod",
+  podCertificate: "this volume would give programs in the Pod a certificate with the identity of the kruntimes agent",
 } as const;
 
 const ownCredentials = "Pass credentials to the runtime container in env or in a Secret volume instead.";
@@ -50,7 +50,7 @@ function onNode(path: string, volume: Volume): FieldError[] {
   const within = (one: string, other: string) => `${one}/`.startsWith(other === "/" ? other : `${other}/`);
   const held = nodeIdentities.find((sensitive) => within(sensitive, clean) || within(clean, sensitive));
   if (held === undefined) return [];
-  const message = `this would expose ${held} on the node to programs, including the tokens of this Pod and other Pods`;
+  const message = `this volume would expose the node's directory ${held}, which gives access to the tokens of this Pod and other Pods`;
   return [
     forbidden(
       `${path}.hostPath.path`,
@@ -62,6 +62,6 @@ function onNode(path: string, volume: Volume): FieldError[] {
 
 function ofStore(path: string, volume: Volume, claim: string | undefined): FieldError[] {
   if (claim === undefined || objectOf(volume.persistentVolumeClaim).claimName !== claim) return [];
-  const message = `claim ${claim} holds the artifact store, so programs could change the artifacts of other Runs`;
+  const message = `claim ${claim} holds the artifact store and must not be mounted for Runs, because they could change each other's artifacts`;
   return [forbidden(`${path}.persistentVolumeClaim.claimName`, message, "Use a separate claim.")];
 }

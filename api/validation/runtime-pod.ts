@@ -14,13 +14,13 @@ const refused: readonly {
   {
     field: "shareProcessNamespace",
     when: (value) => value === true,
-    message: "this would expose the agent and its token to programs through /proc",
+    message: "this setting would let programs in the Pod read the token of the kruntimes agent through /proc",
     advice: "Remove it.",
   },
   ...["hostPID", "hostIPC", "hostNetwork"].map((field) => ({
     field,
     when: (value: unknown) => value === true,
-    message: "this would let programs share a Linux namespace with the node",
+    message: "this setting would let programs in the Pod share a Linux namespace with the node",
     advice: "Remove it.",
   })),
   {
@@ -38,13 +38,14 @@ const refused: readonly {
   {
     field: "automountServiceAccountToken",
     when: (value) => value === true,
-    message: "programs must not have access to the agent's ServiceAccount token",
+    message: "programs in the Pod must not have access to the ServiceAccount token of the kruntimes agent",
     advice: "Pass credentials to the runtime container in env or in a volume instead.",
   },
   ...["serviceAccountName", "serviceAccount"].map((field) => ({
     field,
     when: (value: unknown) => value !== undefined && value !== "",
-    message: "kruntimes creates a dedicated ServiceAccount for the agent, and programs do not get one",
+    message:
+      "you cannot choose the ServiceAccount, because kruntimes creates one that only its agent container can use",
     advice: "Pass credentials to the runtime container in env or in a volume instead.",
   })),
   {

@@ -18,7 +18,7 @@ export const runtimeServiceAccount: Rule<Runtime> = ({ spec }) =>
     }
     if (key === "eks.amazonaws.com/audience") {
       const message =
-        "with another audience, EKS could give programs a token that the API server accepts as the agent's";
+        "a custom audience is not allowed, because programs in the Pod could then get a token that lets them impersonate the kruntimes agent";
       return [forbidden(path, message, "Remove the annotation. The default audience works with STS.")];
     }
     return [];

@@ -24,7 +24,7 @@ export const runtimeVolumes: Rule<Runtime> = ({ spec }) => [
       }
       const reserved = typeof mountPath === "string" ? reservedMount(mountPath) : undefined;
       if (reserved === undefined) return [];
-      const message = `${mountPath} overlaps with ${reserved}, which kruntimes mounts`;
+      const message = `${mountPath} overlaps with ${reserved}, where kruntimes mounts a volume`;
       return [forbidden(`${at}.mountPath`, message, "Mount the volume somewhere else.")];
     }),
   ),

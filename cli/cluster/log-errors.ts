@@ -42,7 +42,7 @@ export function logError(error: unknown, run: string, { namespace }: Pick<Cluste
     return cliError(
       `cannot read the log of Run ${run} from the node of Pod ${pod}: ${why}`,
       exitCodes.platform,
-      `Check the Pod and its node with \`kubectl get pod ${pod} -n ${namespace} -o wide\` and \`kubectl get nodes\`. You can read the log again when both are available.`,
+      `Check the Pod and its node with \`kubectl get pod ${pod} -n ${namespace} -o wide\` and \`kubectl get nodes\`. The log is readable again when the Pod and the node are available.`,
     );
   }
   if (code === 409) {
@@ -51,7 +51,7 @@ export function logError(error: unknown, run: string, { namespace }: Pick<Cluste
   }
   if (code === 410) {
     return cliError(
-      `the node has already deleted the next part of the log of Run ${run}`,
+      `part of the log of Run ${run} was deleted from the node before krt could read it`,
       exitCodes.refused,
       `To see the remaining log and the number of missing records, run \`krt logs ${run} -n ${namespace}\`.`,
     );

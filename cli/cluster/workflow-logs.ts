@@ -165,7 +165,7 @@ class Printer {
     const gone = this.#gone.splice(0);
     if (gone.length === 0) return;
     const [labels, pods] = [new Set(gone.map(({ label }) => label)), new Set(gone.map(({ pod }) => pod))];
-    const message = `the output of ${[...labels].join(", ")} was deleted with ${[...pods].join(", ")} and cannot be recovered`;
+    const message = `the output of ${[...labels].join(", ")} was deleted along with ${[...pods].join(", ")} and cannot be recovered`;
     printError(
       this.#cluster.env,
       new CliError(message, { advice: "To keep output after a Pod is deleted, save it as an artifact." }),

@@ -38,10 +38,7 @@ export const addCompletion: AddCommand = (parent, env, end) => {
   parent
     .command("__complete", { hidden: true })
     .argument("[WORD...]")
-    .option(
-      "--kubectl",
-      "use kubectl's plugin completion protocol: the last word is incomplete, and the output ends with a directive for file completion",
-    )
+    .option("--kubectl", "print completions in the format that kubectl expects from plugins")
     .action(async (words: string[], { kubectl }: { readonly kubectl?: true }) => {
       const { candidates } = await import("../completion/candidates.ts");
       // For an unfinished `--flag=value`, kubectl expects only the values.

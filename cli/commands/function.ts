@@ -77,7 +77,7 @@ const addDeploy: AddCommand = (parent, env, end) => {
       end(exitCodes.succeeded);
     });
   withExamples(withClusterOptions(command), env, "function deploy", [
-    ["Deploy the handler named handle from greet.py", "function deploy greet.py"],
+    ["Deploy the function handle() from greet.py", "function deploy greet.py"],
     [
       "Deploy another handler and set an environment variable",
       "function deploy greet.py --handler hello --env NAME=Ada",

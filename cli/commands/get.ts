@@ -21,7 +21,7 @@ export const addGet: AddCommand = (parent, env, end) => {
     .command("get")
     .summary("show Runs by name")
     .description(
-      "Shows Runs by name, as a table or in another output format. To show other kinds, name them as you would in kubectl, e.g. workflowrun/NAME or runtimes.",
+      "Shows Runs by name, as a table or in another output format. To show objects of other kinds, specify the kind as you would in kubectl, e.g. workflowrun/NAME or runtimes.",
     )
     .argument("<NAME...>", "names of Runs")
     .option("-o, --output <format>", formatHelp)

@@ -29,7 +29,7 @@ export const addMcpConfig: AddCommand = (mcp, env, end) => {
       const flags = { ...mcp.opts<Flags & { readonly runtime: string }>(), ...own };
       if (flags.http !== undefined) {
         throw new CliError("--http does not apply to mcp config", {
-          advice: `Give the client the URL and the token that ${env.invokedAs} mcp --http prints.`,
+          advice: `Run \`${env.invokedAs} mcp --http\`, and configure the client with the URL and the token that it prints.`,
         });
       }
       // Connecting checks the kubeconfig and sends nothing.

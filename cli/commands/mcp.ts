@@ -57,7 +57,7 @@ export const addMcp: AddCommand = (parent, env, end) => {
         env.err.write(`serving ${server.url}\n`);
         if (!env.variables.KRT_MCP_TOKEN)
           env.err.write(`clients must send the header Authorization: Bearer ${token}\n`);
-        env.err.write(`for a named sandbox, which protocol revision 2026-07-28 requires, use ${server.url}/NAME\n`);
+        env.err.write(`to use a named sandbox, connect to ${server.url}/NAME (required for MCP revision 2026-07-28)\n`);
         await aborted(env.interrupted);
         await server.close();
       });

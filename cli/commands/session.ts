@@ -80,7 +80,7 @@ export const addSession: AddCommand = (parent, env, end) => {
     .option("--env <name=value>", "set an environment variable for this command (repeatable)", pairs)
     .option(
       "--shell <program>",
-      "shell that runs a command string (default: bash with the echo of sh, or sh if the image has no bash)",
+      "shell that runs a command string (default: bash, in which echo handles backslashes as sh does; or sh if the image has no bash)",
     )
     .option("--background", "start the command in the background, print its ID, and exit without waiting")
     .option(

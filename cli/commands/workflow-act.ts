@@ -55,7 +55,7 @@ const verbs: readonly Verb[] = [
     action: "Resume",
     summary: "resume WorkflowRuns or approve their gates",
     description:
-      "Resumes suspended WorkflowRuns and approves their waiting gates. With --node-field-selector, only approves the selected gates.",
+      "Resumes suspended WorkflowRuns and approves their waiting gates (approval steps). With --node-field-selector, only approves the selected gates.",
     options: ["nodes", "outputs"],
     appliesTo: isUnfinished,
     examples: [
@@ -70,7 +70,7 @@ const verbs: readonly Verb[] = [
     action: "Stop",
     summary: "stop WorkflowRuns or reject their gates",
     description:
-      "Stops WorkflowRuns. Running steps are cancelled, but cleanup jobs still run. With --node-field-selector, fails the selected gates instead.",
+      "Stops WorkflowRuns. Running steps are cancelled, but cleanup jobs still run. With --node-field-selector, rejects the selected gates (approval steps) instead of stopping the whole run.",
     options: ["nodes", "message"],
     appliesTo: isUnfinished,
     examples: [
@@ -90,7 +90,7 @@ const verbs: readonly Verb[] = [
     action: "Retry",
     summary: "retry finished WorkflowRuns",
     description:
-      "Retries WorkflowRuns. Jobs that failed, were stopped or never ran get another attempt, along with the jobs that depend on them. With --set, jobs that use the changed inputs also run again. Use --node-field-selector to retry only some of these jobs.",
+      "Retries WorkflowRuns. Reruns the jobs that failed, were stopped or never ran, and the jobs that depend on them. With --set, jobs that use the changed inputs also run again. Use --node-field-selector to retry only some of these jobs.",
     options: ["nodes", "retry"],
     appliesTo: ({ status }) => status?.phase === "Failed",
     examples: [

@@ -15,7 +15,7 @@ export const addWorkflowLint: AddCommand = (parent, env, end) => {
     .command("lint")
     .summary("check Workflows without a cluster")
     .description(
-      "Validates files as a cluster would. Checks fields, job dependencies, expressions and inputs, and also checks references to other objects that are defined in the files.",
+      "Validates files as a cluster would. Checks fields, job dependencies, expressions, inputs, and references between the objects in the files.",
     )
     .argument("<FILE...>", "files, directories or - for standard input")
     .option("-n, --namespace <name>", "namespace for objects that do not specify one")

@@ -26,7 +26,7 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
     .command("run")
     .summary("run a Workflow")
     .description(
-      "Runs a Workflow that is stored in the cluster, or runs the contents of files. If the files contain WorkflowRuns, those are created. Otherwise, krt runs each Workflow that is not called by another Workflow.",
+      "Starts a Workflow. Specify the name of a Workflow in the cluster, or pass files with -f. With -f, krt creates the WorkflowRuns that the files define. If the files define no WorkflowRuns, krt starts every top-level Workflow in the files.",
     )
     .argument("[NAME]", "name of a Workflow")
     .option("-f, --filename <path>", "file or directory to run, or - for standard input (repeatable)", collected)
@@ -60,7 +60,7 @@ async function run(name: string | undefined, flags: Flags, cluster: ClusterConte
   if (name !== undefined) return follow([await start(name, flags, cluster)], flags, cluster);
   if (flags.name !== undefined) {
     throw new CliError("--name cannot be combined with --filename", {
-      advice: "To choose the name, add a WorkflowRun with that name to the file.",
+      advice: "To set the name of the run, define a WorkflowRun in the file.",
     });
   }
   return follow(await startFiles(paths ?? [], flags, cluster), flags, cluster);

@@ -66,8 +66,11 @@ test.each<[typeof sound, string[]]>([
     { "sessions.kruntimes.io": undefined },
     ["warning APIServices: v1alpha1.sessions.kruntimes.io is not registered, so krt cannot access sessions"],
   ],
-  [{ "/leases": lease(30_000) }, ["warning clocks: node n1 is 30 s ahead of this machine"]],
-  [{ "/leases": lease(-60_000) }, ["warning clocks: node n1 is 60 s behind this machine, or down"]],
+  [{ "/leases": lease(30_000) }, ["warning clocks: the clock of node n1 is 30 s ahead of this machine's clock"]],
+  [
+    { "/leases": lease(-60_000) },
+    ["warning clocks: the clock of node n1 is 60 s behind this machine's clock, or the node is down"],
+  ],
 ])("each problem is reported with advice: %j", async (change, expected) => {
   expect(await findings(change)).toEqual(expected);
 });

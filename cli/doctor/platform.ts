@@ -121,10 +121,13 @@ export const clocks: Check = async ({ client, clock }) => {
   const findings = items.flatMap(({ metadata: { name }, spec }) => {
     const ahead = Math.round(((parseTime(spec?.renewTime ?? undefined) ?? clock.now()) - clock.now()) / 1000);
     if (ahead <= 5 && ahead >= -20) return [];
-    const how = ahead > 0 ? `${ahead} s ahead of this machine` : `${-ahead} s behind this machine, or down`;
+    const how =
+      ahead > 0
+        ? `${ahead} s ahead of this machine's clock`
+        : `${-ahead} s behind this machine's clock, or the node is down`;
     return [
       warning(
-        `node ${name} is ${how}`,
+        `the clock of node ${name} is ${how}`,
         "Timeouts and logs depend on the node clocks. Check NTP on the node and on this machine.",
       ),
     ];

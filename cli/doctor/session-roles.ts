@@ -27,7 +27,7 @@ export const sessionRoles: Check = async (context) => {
   const requiresCreate = servers.every(({ spec }) =>
     spec.template.spec.containers.some(({ args }) => args?.includes("--sessions-require-create=true")),
   );
-  if (requiresCreate) return [fine("connecting requires the verb create")];
+  if (requiresCreate) return [fine("connecting to a session requires the verb create")];
 
   const rbac = "/apis/rbac.authorization.k8s.io/v1";
   const scope = context.only === undefined ? "" : `/namespaces/${context.only}`;
@@ -39,11 +39,11 @@ export const sessionRoles: Check = async (context) => {
     .filter((role) => isAffected(role) && !isControlPlaneRole(role))
     .map(({ metadata: { namespace, name } }) =>
       warning(
-        `${namespace === undefined ? `ClusterRole ${name}` : `Role ${namespace}/${name}`} can run commands in sessions, because a wildcard gives it get on runs/session`,
+        `${namespace === undefined ? `ClusterRole ${name}` : `Role ${namespace}/${name}`} can run commands in sessions, because one of its wildcard rules includes get on runs/session`,
         "Upgrade the Helm release with sessions.requireCreate=true, or replace the wildcard in the role.",
       ),
     );
-  return orFine(findings, "no read-only role can connect through a wildcard");
+  return orFine(findings, "no read-only role has a wildcard rule that allows connecting to sessions");
 };
 
 /** Whether the role can connect only because of a wildcard, and could not if `create` were required. */

@@ -31,7 +31,7 @@ ${indented(job, 6)}
 /** Keys and forms that people bring along from GitHub Actions, and words of what they are told. */
 const habits: Record<string, [snippets: Parameters<typeof lintWith>[0], messages: RegExp]> = {
   on: [{ spec: "on: [push]" }, /^spec\.on\.push: .*create a WorkflowRun/],
-  permissions: [{ spec: "permissions: {contents: read}" }, /^spec\.permissions: not supported\. .*no identity/],
+  permissions: [{ spec: "permissions: {contents: read}" }, /^spec\.permissions: not supported\. .*do not get a token/],
   "permissions of a job": [{ job: "permissions: write-all" }, /build\.permissions: not supported/],
   "labels of runners": [
     { job: "runs-on: [self-hosted, linux]" },

@@ -20,7 +20,8 @@ export function parseEnvFile(file: string, content: string): Map<string, string>
     rest = rest.slice(match?.[0].length);
     return match;
   };
-  if (text.includes("\0")) fail("the file contains NUL characters, so it may be UTF-16", "Save it as UTF-8.");
+  if (text.includes("\0"))
+    fail("the file contains NUL characters, which suggests that it is encoded in UTF-16", "Save it as UTF-8.");
   while (rest !== "") {
     if (take(blankOrComment)) continue;
     const name =
@@ -34,7 +35,7 @@ export function parseEnvFile(file: string, content: string): Map<string, string>
     if (quoted !== undefined && unquoted !== "") {
       fail(
         `unexpected text after the closing ${quote} of a value`,
-        "Quotes cannot be escaped. Enclose the value in a kind of quote that it does not contain: \", ' or `.",
+        "Quotes cannot be escaped. Enclose the value in a quote character that does not appear in the value: \", ' or `.",
       );
     }
     values.set(name, (quote === '"' ? quoted?.replaceAll("\\n", "\n") : quoted) ?? unquoted);

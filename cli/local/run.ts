@@ -42,7 +42,11 @@ export function addRun(local: Command, env: Environment, end: (code: ExitCode) =
     .option("-n, --namespace <name>", "namespace for objects that do not specify one (default: default)")
     .option("-f, --follow", "stream the output of the Runs")
     .option("--set <name=value>", "set an input of the Workflows (repeatable)", pairs)
-    .option("--secret <name>", "expose the environment variable with this name as secrets.NAME (repeatable)", collected)
+    .option(
+      "--secret <name>",
+      "make this environment variable available to workflows as secrets.NAME (repeatable)",
+      collected,
+    )
     .option("--secret-file <file>", "read secrets from a file of NAME=value lines")
     .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collected)
     .option("--keep", "keep the cluster's directory, and print the paths of artifacts, workspaces and logs")

@@ -23,9 +23,12 @@ export function stateDirectory(named: string | undefined, variables: Environment
   const base = state?.startsWith("/") ? state : join(home || "/", ".local/state");
   const directory = resolve(named ?? join(base, "krt"));
   if (Buffer.byteLength(directory) > maxStatePath) {
-    throw new CliError(`the path ${directory} is too long for the sockets of a local cluster`, {
-      advice: `Use --state-dir to choose a path of at most ${maxStatePath} bytes.`,
-    });
+    throw new CliError(
+      `the path ${directory} is too long, because a local cluster creates Unix sockets in this directory`,
+      {
+        advice: `Use --state-dir to choose a path of at most ${maxStatePath} bytes.`,
+      },
+    );
   }
   return directory;
 }

@@ -38,7 +38,7 @@ const problems: Record<string, { text: string; want: RegExp }> = {
   "a key that is a list": { text: "a:\n  [x, y]: z\n", want: /^f\.yaml:2:3: a key must be a string$/ },
   "an alias to what holds it": {
     text: "a: &x\n  b: *x\n",
-    want: /^f\.yaml:2:6: an alias cannot appear inside its own anchor &x$/,
+    want: /^f\.yaml:2:6: a YAML alias cannot appear inside the value that defines its anchor &x$/,
   },
   "a number that JSON has not": { text: "a: 1\nb: .inf\n", want: /^f\.yaml:2:4: a number must be finite$/ },
   "a type that JSON has not": { text: "a: !!binary aGk=\n", want: /^f\.yaml:1:4: unresolved tag/ },

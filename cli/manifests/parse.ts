@@ -138,7 +138,10 @@ function findProblem(document: Document): { readonly offset: number; readonly me
     Alias(_, alias, path) {
       const target = alias.resolve(document);
       if (target !== undefined && !path.includes(target)) return undefined;
-      const message = target === undefined ? "undefined anchor" : "an alias cannot appear inside its own anchor";
+      const message =
+        target === undefined
+          ? "undefined anchor"
+          : "a YAML alias cannot appear inside the value that defines its anchor";
       problem = { offset: alias.range?.[0] ?? 0, message: `${message} &${alias.source}` };
       return visit.BREAK;
     },

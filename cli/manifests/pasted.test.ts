@@ -31,7 +31,7 @@ async function lint(text: string) {
 
 const fence = "this line is a Markdown code fence";
 const space = "found a no-break space (U+00A0)";
-const cr = "this line ends with a carriage return (CR) alone";
+const cr = "this line ends with a carriage return (CR) that is not followed by a line feed (LF)";
 
 test.each([
   ["a fence", `\`\`\`yaml\n${run}\`\`\`\n`, `1:1: ${fence}`],

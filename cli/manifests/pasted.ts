@@ -38,12 +38,12 @@ function firstFinding(text: string): Finding | undefined {
     const withNext = text.slice(offset, offset + token.length + 1);
     const cr = isContent ? -1 : withNext.search(loneCr);
     if (cr >= 0 && cr < token.length) {
-      const message = "this line ends with a carriage return (CR) alone";
+      const message = "this line ends with a carriage return (CR) that is not followed by a line feed (LF)";
       return { offset: offset + cr, message, advice: "Save the file with LF or CRLF line endings." };
     }
     // The most common mistake in a cron line. YAML reads it as an alias.
     if (type === "alias" && /^\*(\/\d|$)/.test(token)) {
-      const advice = 'Put quotes around it, as in cron: "*/5 * * * *".';
+      const advice = 'Put quotes around the value, as in cron: "*/5 * * * *".';
       return { offset, message: "a value that starts with * needs quotes in YAML", advice };
     }
     const finding = type === "plain" && !isContent ? inPlainScalar(withNext, isValue) : undefined;
@@ -68,6 +68,6 @@ function inPlainScalar(scalar: string, isValue: boolean): Finding | undefined {
   return {
     offset: before.length,
     message: `found ${name} (U+${code}), which YAML does not treat as whitespace`,
-    advice: "Replace each one with an ordinary space, or put quotes around a value that needs it.",
+    advice: "Replace the character with an ordinary space. If it is part of a value, put quotes around the value.",
   };
 }

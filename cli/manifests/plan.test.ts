@@ -29,7 +29,7 @@ test("a WorkflowAction cannot be run", async () => {
   const asks =
     "apiVersion: kruntimes.io/v1alpha1\nkind: WorkflowAction\nmetadata: {name: a}\nspec: {workflowRef: {name: ci-1}, action: Stop}\n";
   expect(await problemsOf(() => planOf(manifestsOf(joined(runtime, workflow, asks))))).toEqual([
-    "f.yaml:18:1: a WorkflowAction cannot be run, because it only acts on an existing WorkflowRun. Create it with kubectl, or use a command such as `krt workflow stop` or `krt workflow resume`.",
+    "f.yaml:18:1: a WorkflowAction cannot be run; it is a request to control an existing WorkflowRun. Create it with kubectl, or use a command such as `krt workflow stop` or `krt workflow resume`.",
   ]);
 });
 

@@ -46,7 +46,7 @@ export function orderedPlan(manifests: readonly Manifest[], asked: readonly stri
       asking.map(({ file, at }) => ({
         file,
         ...at("kind"),
-        message: "a WorkflowAction cannot be run, because it only acts on an existing WorkflowRun",
+        message: "a WorkflowAction cannot be run; it is a request to control an existing WorkflowRun",
         advice: "Create it with kubectl, or use a command such as `krt workflow stop` or `krt workflow resume`.",
       })),
     );

@@ -63,7 +63,10 @@ const unreadable: Record<string, { path: string; want: string[] }> = {
   },
   "a file in another encoding": {
     path: "latin1.yaml",
-    want: ["krt: latin1.yaml is not valid UTF-8, or UTF-16 with a byte order mark", "     Save it as UTF-8."],
+    want: [
+      "krt: latin1.yaml has an unsupported text encoding",
+      "     Save it as UTF-8. UTF-16 is supported only with a byte order mark.",
+    ],
   },
 };
 

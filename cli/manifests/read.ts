@@ -127,7 +127,9 @@ async function readPath(path: string, files: InputFiles): Promise<[file: string,
 function decode(name: string, bytes: Uint8Array): string {
   const text = decodeText(bytes);
   if (text !== undefined) return text;
-  throw new CliError(`${name} is not valid UTF-8, or UTF-16 with a byte order mark`, { advice: "Save it as UTF-8." });
+  throw new CliError(`${name} has an unsupported text encoding`, {
+    advice: "Save it as UTF-8. UTF-16 is supported only with a byte order mark.",
+  });
 }
 
 function unreadable(path: string, error: unknown): CliError {

@@ -34,7 +34,10 @@ export async function clusterSettings(flags: ClusterFlags, variables: Variables)
   const context = flags.context ?? config.currentContext ?? "";
   // The caller has connected with this context, so it is missing only if the first read has emptied a pipe.
   if (!config.contexts.has(context)) {
-    throw new CliError(`the kubeconfig ${files.join(", ")} cannot be read twice`, { advice: "Save it to a file." });
+    throw new CliError(
+      `the kubeconfig ${files.join(", ")} appears to be a pipe, so the MCP server would not be able to read it again`,
+      { advice: "Save the kubeconfig to a regular file." },
+    );
   }
   const user = config.users.get(text(config.contexts.get(context)?.fields.user) ?? "");
   const hasPlugin = user?.fields.exec !== undefined;
@@ -42,10 +45,11 @@ export async function clusterSettings(flags: ClusterFlags, variables: Variables)
   const notes: string[] = [];
   if (hasPlugin) {
     notes.push(
-      `context ${context} uses a credential plugin; add the variables that it needs, such as AWS_PROFILE, to "env"`,
+      `context ${context} uses a credential plugin; if the plugin needs variables such as AWS_PROFILE, add them to "env"`,
     );
   }
-  if (proxy !== undefined) notes.push(`${proxy} is set; add it and NO_PROXY to "env" if the cluster needs the proxy`);
+  if (proxy !== undefined)
+    notes.push(`${proxy} is set; if you reach the cluster through this proxy, add ${proxy} and NO_PROXY to "env"`);
   return {
     args: [...(others.length === 0 ? ["--kubeconfig", first] : []), "--context", context],
     env: {

@@ -32,15 +32,14 @@ export interface McpHttpServer {
 
 const route = /^\/mcp(?:\/([\w.-]{1,63}))?$/;
 const notFound = "use /mcp or /mcp/NAME, where NAME has 1 to 63 letters, digits, dots, hyphens or underscores";
-const nameRequired =
-  "this protocol revision has no sessions, so the URL must name the sandbox: use /mcp/NAME with a name of your choice";
+const nameRequired = "this MCP revision requires a sandbox name in the URL; use /mcp/NAME with a name of your choice";
 
 const digest = (text: string) => createHash("sha256").update(text).digest();
 
 /** Other programs on this machine can reach the port, and web pages can try to. */
 function denial({ headers }: IncomingMessage, token: string): Response | undefined {
   if (!validateOriginHeader(headers.origin, localhostAllowedOrigins()).ok) {
-    return errorResponse(403, `the origin ${headers.origin} is not allowed; only localhost is`);
+    return errorResponse(403, `the origin ${headers.origin} is not allowed; only localhost origins are accepted`);
   }
   if (timingSafeEqual(digest(headers.authorization ?? ""), digest(`Bearer ${token}`))) return undefined;
   return errorResponse(401, "the token is missing or wrong; send the header Authorization: Bearer TOKEN");

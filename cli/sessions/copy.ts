@@ -25,7 +25,7 @@ export function parseCopy(from: string, to: string) {
   const [source, target] = [parseEnd(from), parseEnd(to)];
   const name = source.session ?? target.session;
   if (name === undefined || (source.session !== undefined && target.session !== undefined)) {
-    throw new CliError("exactly one of FROM and TO must be a path in a session", {
+    throw new CliError("either the source or the destination must be a path in a session, but not both", {
       advice: "Use `krt session cp FILE NAME:PATH` or `krt session cp NAME:PATH FILE`.",
     });
   }
@@ -45,7 +45,7 @@ export async function copy(
   } catch (error) {
     if (!isLocalError(error)) throw error;
     throw new CliError(`the copy is incomplete: ${error.message}`, {
-      advice: "Check that path on this machine.",
+      advice: "Check the local path and its permissions.",
       cause: error,
     });
   }
@@ -95,7 +95,10 @@ async function uploadDirectory(
   const { files, session, report } = context;
   const { realPath, entries } = await files.list(from);
   if (ancestors.some((ancestor) => join(ancestor, sep).startsWith(join(realPath, sep)))) {
-    return report.skip(from, "it is a link to a directory that contains it");
+    return report.skip(
+      from,
+      "it is a symbolic link to one of its parent directories, which would cause an endless loop",
+    );
   }
   await session.makeDirectory(to);
   for (const { name, validName } of entries) {
@@ -105,7 +108,11 @@ async function uploadDirectory(
       const kind = await files.kind(local);
       if (kind === "Directory") await uploadDirectory(context, local, remote, [...ancestors, realPath]);
       else if (kind === "File") await uploadFile(context, local, remote);
-      else report.skip(local, kind === "Other" ? special : "it is a dangling link, or it was just deleted");
+      else
+        report.skip(
+          local,
+          kind === "Other" ? special : "it is a broken symbolic link, or it was deleted during the copy",
+        );
     });
   }
 }
@@ -149,7 +156,7 @@ async function downloadDirectory(context: CopyContext, from: string, to: string)
       const folded = name.normalize().toLowerCase();
       const twin = byFoldedName.get(folded);
       if (twin !== undefined && (await isSameEntry(files, to, twin, name))) {
-        return report.fail(remote, `this file system does not distinguish its name from ${twin}`);
+        return report.fail(remote, `the local file system treats its name as identical to ${twin}`);
       }
       byFoldedName.set(folded, name);
       if (kind === "Directory") return downloadDirectory(context, remote, local);

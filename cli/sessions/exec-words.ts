@@ -28,11 +28,11 @@ export function checkExecFlags(
 ): void {
   if (flags.background && flags.stdin) {
     throw new CliError("--stdin cannot be used with --background", {
-      advice: "Copy the input into the session with krt session cp, and redirect it in the command.",
+      advice: "Copy the input to a file in the session with krt session cp, and have the command read that file.",
     });
   }
   if (flags.shell !== undefined && typeof command !== "string") {
-    throw new CliError("--shell applies only to a command string", {
+    throw new CliError("--shell applies only if the command is a single string", {
       advice: "Quote the whole command, so that it is a single argument.",
     });
   }

@@ -24,7 +24,7 @@ export const systemStateDirectories: StateDirectories = {
         });
       }
     }
-    throw new CliError("the path of the temporary directory is too long for sockets", {
+    throw new CliError("the path of the temporary directory is too long for Unix sockets", {
       advice: `Set TMPDIR to a directory with a path of at most ${maxStatePath - 11} bytes.`,
       exitCode: exitCodes.platform,
     });

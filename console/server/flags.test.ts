@@ -11,7 +11,9 @@ test("authorization parameters cannot replace those of the console", () => {
   const parse = (params: string) =>
     parseFlags([...needed, "--oidc-issuer-url=https://id.test", "--oidc-client-id=c", `--oidc-auth-params=${params}`]);
   expect(parse("prompt=login+consent&hd=a.test").oidc?.authParams).toEqual({ prompt: "login consent", hd: "a.test" });
-  expect(() => parse("scope=openid")).toThrow("--oidc-auth-params sets scope, which the console controls");
+  expect(() => parse("scope=openid")).toThrow(
+    "--oidc-auth-params must not set scope, because the console sets that parameter itself",
+  );
 });
 
 test("an issuer is https and has a client", () => {

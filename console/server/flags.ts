@@ -77,5 +77,8 @@ function authParams(query: string | undefined): OidcFlags["authParams"] {
   const params = Object.fromEntries(new URLSearchParams(query));
   const reserved = Object.keys(params).find((name) => reservedParams.test(name));
   if (reserved === undefined) return params;
-  throw new UsageError(component, `--oidc-auth-params sets ${reserved}, which the console controls; remove it`);
+  throw new UsageError(
+    component,
+    `--oidc-auth-params must not set ${reserved}, because the console sets that parameter itself; remove it`,
+  );
 }

@@ -182,7 +182,7 @@ function parseAsk(text: string): Ask {
     return ask as unknown as Ask;
   }
   if (typeof log?.name !== "string" || typeof log.namespace !== "string")
-    throw new RangeError("the message requests neither a watch nor a log");
+    throw new RangeError("the message must request either a watch or a log");
   return ask as unknown as Ask;
 }
 

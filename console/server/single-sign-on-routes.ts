@@ -62,7 +62,10 @@ export function addSingleSignOnRoutes(app: FastifyInstance, deps: Deps): void {
       const expiresAt = clock.now() + sessionMs;
       if (tokens.refreshToken === undefined && tokenExpiry(tokens.idToken) < expiresAt) {
         const advice = "most providers need the scope offline_access in console.oidc.scopes";
-        logger.info(`there is no refresh token, so the login ends when its ID token expires; ${advice}`, { user });
+        logger.info(
+          `the identity provider sent no refresh token, so the user will be logged out when the ID token expires; ${advice}`,
+          { user },
+        );
       }
       const { header, overflow } = await store({ id: random.uuid(), user, expiresAt }, tokens);
       reply.header("set-cookie", header);

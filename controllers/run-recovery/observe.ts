@@ -67,7 +67,7 @@ function silent(seen: Seen, status: RunStatus, now: number): Lost | undefined {
   if (deadline === undefined || now < deadline) return undefined;
   return {
     reason: "NodeLost",
-    message: `the attempt is long past its timeout, but the agent in Pod ${status.assignedPod} has not ended it`,
+    message: `the attempt is long past its timeout, and the kruntimes agent in Pod ${status.assignedPod} has not reported a result`,
   };
 }
 

@@ -136,8 +136,8 @@ function createPart<T extends KubeObject>(
 }
 
 const eksctlAdvice =
-  ". If eksctl created it for an IAM role, copy its annotation eks.amazonaws.com/role-arn to spec.serviceAccount.annotations," +
-  " delete it with kubectl, and use eksctl create iamserviceaccount --role-only in future";
+  ". If eksctl created the ServiceAccount, first copy its annotation eks.amazonaws.com/role-arn to spec.serviceAccount.annotations." +
+  " Then delete the ServiceAccount with kubectl. In future, use eksctl create iamserviceaccount --role-only";
 
 /** The role of a binding can never be changed. */
 const isReplaced = (live: object, wanted: object): boolean =>

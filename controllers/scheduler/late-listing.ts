@@ -38,14 +38,11 @@ export async function lateListing({ run, intent }: Task, deps: ListingDeps): Pro
   } catch (error) {
     if (isNotFound(error)) return undefined; // its Pods go too, and whoever ends its Runs says why
     if (!(error instanceof StatusError || error instanceof TransportError)) throw error;
-    deps.logger.warn(
-      "could not read the Runtime of a Run that references a Secret or ConfigMap that is missing from its Pods",
-      {
-        run: run.key,
-        runUid: run.uid,
-        error,
-      },
-    );
+    deps.logger.warn("could not read a Runtime to check whether it lists the Secret or ConfigMap that a Run needs", {
+      run: run.key,
+      runUid: run.uid,
+      error,
+    });
     if (isTrouble(error)) deps.onTrouble(error);
     return { kind: "failed" };
   }

@@ -121,7 +121,7 @@ async function findOut(before: Run, task: Task, deps: WriterDeps): Promise<Write
       return isOurs(before, live, task) ? { kind: "unseen", version } : { kind: "superseded", version };
     } catch (error) {
       if (isNotFound(error)) return { kind: "superseded", version };
-      logger.warn("could not read a Run after its status write got no response", {
+      logger.warn("a status update got no response, and the Run could not be read to check the result", {
         run: key,
         runUid: task.run.uid,
         error,

@@ -820,7 +820,9 @@ test("outputs of a Run that failed and do not fit are left out: its failure stay
   const last = world.run.status?.jobs?.j19?.steps?.[0];
   expect(last).toMatchObject({ phase: "Failed", reason: "ExitNonZero", exitCode: 1 });
   expect(last).not.toHaveProperty("outputs");
-  expect(last?.message).toMatch(/^exit code 1; the outputs of Run .* do not fit into the status of the WorkflowRun$/);
+  expect(last?.message).toMatch(
+    /^exit code 1; the outputs of Run .* would exceed the size limit of the WorkflowRun's status$/,
+  );
 });
 
 test("what hundreds of steps say of their failures does not burst the status", () => {
@@ -886,7 +888,10 @@ test("outputs of jobs that would burst the status fail the job", () => {
   expect(JSON.stringify(world.run.status).length).toBeLessThan(780 * 1024);
   expect(world.run.status?.jobs?.j0?.phase).toBe("Succeeded");
   const told = Object.values(world.run.status?.jobs ?? {}).find(({ reason }) => reason === "OutputsTooLarge");
-  expect(told).toMatchObject({ phase: "Failed", message: "its outputs do not fit into the status of the WorkflowRun" });
+  expect(told).toMatchObject({
+    phase: "Failed",
+    message: "the outputs would exceed the size limit of the WorkflowRun's status",
+  });
 });
 
 test("outputs of a job that failed and do not fit are left out", () => {

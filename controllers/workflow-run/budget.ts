@@ -22,7 +22,7 @@ export const jobBytes = 256;
 /** The failure for outputs that no longer fit into the status. */
 export const outputsTooLarge = {
   reason: "OutputsTooLarge",
-  message: "its outputs do not fit into the status of the WorkflowRun",
+  message: "the outputs would exceed the size limit of the WorkflowRun's status",
 } as const;
 
 /** The maximum number of steps that the status lists for a job, including the steps of its Actions. */

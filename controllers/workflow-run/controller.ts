@@ -274,7 +274,7 @@ export function createWorkflowRunController(
 function warnOfField({ recorder, tally }: ControllerDeps, run: WorkflowRun, field: "suspend" | "shutdown"): void {
   tally?.count("deprecated_fields_total", { field: `spec.${field}` });
   const verbs = field === "suspend" ? "Suspend or Resume" : "Stop or Terminate";
-  const message = `setting spec.${field} on a WorkflowRun that has started is deprecated; create a WorkflowAction with ${verbs} instead`;
+  const message = `setting spec.${field} after a WorkflowRun has started is deprecated; create a WorkflowAction with ${verbs} instead`;
   recordEvent(recorder, workflowRuns, run, { type: "Warning", reason: "DeprecatedField", message });
 }
 

@@ -140,7 +140,7 @@ function observeEnd(
   if (phase === "Succeeded") {
     if (fits) return { type: "CHILD_SUCCEEDED", ...left, now };
     return failed(
-      `the outputs of WorkflowRun ${child.metadata.name} do not fit into the status of the calling WorkflowRun`,
+      `the outputs of WorkflowRun ${child.metadata.name} would exceed the size limit of the calling WorkflowRun's status`,
     );
   }
   return failed(notSucceeded(`WorkflowRun ${child.metadata.name}`, { reason, message }));

@@ -82,7 +82,10 @@ function exceededBudget({ job, instance }: JobContext, budget: Budget): ReturnTy
   const length = stepCount(job);
   // A matrix has taken the room of all its instances.
   if (instance !== undefined || budget.take(length * stepBytes)) return undefined;
-  return { reason: "StatusTooLarge", message: `${length} more steps do not fit into the status of the WorkflowRun` };
+  return {
+    reason: "StatusTooLarge",
+    message: `${length} more steps would exceed the size limit of the WorkflowRun's status`,
+  };
 }
 
 const storeOwner = (runtime: { metadata: { name: string }; spec: object } | undefined) =>

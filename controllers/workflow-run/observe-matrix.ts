@@ -55,7 +55,7 @@ function observeWaiting(
   const values = instances.reduce((sum, each) => sum + bytesOf(each.values), 0);
   const size = values + instances.length * (jobBytes + stepBytes * stepCount(job));
   if (!budget.take(size)) {
-    const message = `${instances.length} instances with ${stepCount(job)} steps each do not fit into the status of the WorkflowRun`;
+    const message = `${instances.length} instances with ${stepCount(job)} steps each would exceed the size limit of the WorkflowRun's status`;
     return { type: "CANNOT_START", reason: "StatusTooLarge", message, ...passedOver(context), now };
   }
   const former = status.former && { former: stillFormer(status.former, instances) };

@@ -73,7 +73,7 @@ export function observeNeeds(context: JobContext, ending: Ending | undefined): "
   const bad = job.if?.asksStatus === true ? undefined : unsuccessful(job, jobs);
   if (bad !== undefined) {
     const [id, { phase }] = bad;
-    const message = `job ${id}, which it needs, ended as ${phase}`;
+    const message = `it depends on job ${id}, which ended as ${phase}`;
     return { type: "SKIP", reason: "NeedsNotSucceeded", message, now };
   }
   const asked = asks(

@@ -29,7 +29,7 @@ export async function keptLog(
   const prefix = linePrefix(runUid);
 
   function notKept(attempt: number): string {
-    const message = `no log is stored for attempt ${attempt}: either it printed nothing, or Pod ${pod} could not store the log in time`;
+    const message = `no log is stored for attempt ${attempt}: either the program printed nothing, or Pod ${pod} could not store the log in time`;
     return encodeRecord({
       run: runUid,
       attempt,
@@ -118,7 +118,7 @@ async function* linesIn(compressed: AsyncIterable<Uint8Array>): AsyncGenerator<s
     bytes += chunk.length;
     // Two lines: a write that a full disk has cut off runs into the next.
     if (bytes > maxAttemptBytes || open.length > 2 * maxLineBytes)
-      throw new Error("the data exceeds the size limits of a log stored by an agent");
+      throw new Error("the file is too large to be a valid stored log");
     const lines = (open + decoder.decode(chunk, { stream: true })).split("\n");
     open = lines.pop() ?? "";
     yield lines;

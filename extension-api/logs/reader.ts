@@ -82,7 +82,7 @@ export class RunLogReader {
     if (log === undefined) return;
     // Opens the log also where there is nothing to look for: who cannot have it shall hear that before anything is sent.
     if ((await log.has(positionIn(log.podUid, logPosition), this.#view.oldestOf(segment))) || this.#follows) return;
-    throw expired(`the log of Pod ${segment.pod} no longer contains the cursor's position`);
+    throw expired(`the log of Pod ${segment.pod} no longer contains the record that the cursor points to`);
   }
 
   /**

@@ -269,7 +269,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       },
       code: 410,
       reason: "Expired",
-      says: "no longer contains the cursor's position; retry without a cursor",
+      says: "no longer contains the record that the cursor points to; retry without a cursor",
     },
   };
 

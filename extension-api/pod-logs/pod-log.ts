@@ -143,7 +143,9 @@ export class PodLog implements AgentLog {
       }
       if (await this.#joinAt(live, at, sinceMs)) return;
     }
-    throw new LogUnavailableError(`the log of Pod ${this.#options.podName} grows faster than it is read`);
+    throw new LogUnavailableError(
+      `the log of Pod ${this.#options.podName} grows faster than the log service can read it`,
+    );
   }
 
   /**

@@ -49,7 +49,7 @@ const codes: Readonly<Record<number, string>> = {
   401: "Unauthorized",
   404: "the Run does not exist",
   409: "the Run's Pod was deleted, along with its log",
-  410: "the cursor is older than the log",
+  410: "the cursor has expired",
   429: "too many concurrent requests",
   503: "the log is temporarily unavailable",
 };

@@ -25,7 +25,9 @@ export async function watchRequestHeaders(
   await informer.whenSynced(signal);
   const now = informer.get(`${namespace}/${name}`);
   if (now === undefined)
-    throw new Error(`there is no ConfigMap ${namespace}/${name}, so the server is not a Kubernetes API server`);
+    throw new Error(
+      `there is no ConfigMap ${namespace}/${name}, which every Kubernetes API server creates; check the address of the API server`,
+    );
   let current = parseRequestHeaders(now);
   informer.onChange((_, next: ConfigMap | undefined) => {
     try {

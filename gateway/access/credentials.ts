@@ -11,7 +11,7 @@ const tokenProtocol = "base64url.bearer.authorization.k8s.io.";
 export function authorizationOf({ headers }: IncomingMessage): string | undefined {
   if (headers["impersonate-user"] !== undefined) {
     throw new StatusError(
-      failure(400, "BadRequest", "the gateway does not support impersonation; use that user's token instead"),
+      failure(400, "BadRequest", "the gateway does not support impersonation; send a token of the target user instead"),
     );
   }
   if (headers.authorization !== undefined) return headers.authorization;

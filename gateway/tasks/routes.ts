@@ -222,6 +222,6 @@ function waitOf(text: string | undefined): number {
   if (text === undefined) return 0;
   const ms = parseDuration(text);
   if (ms !== undefined && ms <= longestWaitMs) return ms;
-  const message = `wait=${text} is invalid; use a duration of at most ${formatDuration(longestWaitMs)}, and repeat the request to wait longer`;
+  const message = `wait=${text} is invalid; use a duration of at most ${formatDuration(longestWaitMs)}, and repeat the request if you need to wait longer`;
   throw new StatusError(failure(400, "BadRequest", message));
 }

@@ -42,7 +42,9 @@ function credentialOf(status: Fields, command: string): ExecCredential {
   const cert = text(status.clientCertificateData);
   const key = text(status.clientKeyData);
   if ((cert === undefined) !== (key === undefined)) {
-    throw new Error(`the credential plugin ${command} returned a certificate or a key, but both are required`);
+    throw new Error(
+      `the credential plugin ${command} returned only a certificate or only a key, but both are required`,
+    );
   }
   if (token === undefined && cert === undefined) {
     throw new Error(`the credential plugin ${command} returned neither a token nor a certificate`);

@@ -10,7 +10,7 @@ export function impersonationHeaders(user: Fields): Record<string, string | stri
   if (name === undefined) {
     if (["as-uid", "as-groups", "as-user-extra"].some((field) => field in user)) {
       throw new Error(
-        "the kubeconfig user sets as-uid, as-groups or as-user-extra without as; set as to the user to impersonate",
+        "the kubeconfig user sets as-uid, as-groups or as-user-extra without the field as; add that field with the name of the user to impersonate",
       );
     }
     return {};

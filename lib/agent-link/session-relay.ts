@@ -149,6 +149,7 @@ function handshake(connection: Duplex, path: string, key: string): Promise<Upgra
 }
 
 function refusalOf({ statusCode }: IncomingMessage): Error {
-  if (statusCode === 409) return new StatusError(failure(409, "Conflict", "the session is not open on its Pod"));
+  if (statusCode === 409)
+    return new StatusError(failure(409, "Conflict", "the session is not running on its assigned Pod"));
   return new Error(`the agent returned HTTP ${statusCode}`);
 }

@@ -217,7 +217,8 @@ export class SystemFiles implements Files {
       try {
         const opened = await handle.stat();
         if (!opened.isFile()) throw kindError(path, opened, "regular file");
-        if (opened.nlink > 1) throw new FilesError("Denied", path, `${path} has hard links`);
+        if (opened.nlink > 1)
+          throw new FilesError("Denied", path, `cannot append to ${path} because it has hard links`);
         return await appendTo(handle, opened.size, content);
       } finally {
         await handle.close();

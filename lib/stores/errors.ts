@@ -27,7 +27,7 @@ export async function blameStore<T>(call: () => Promise<T>): Promise<T> {
 }
 
 export const missingError = (path: string) =>
-  new ArtifactMissingError(`nothing is stored at ${path}; the producing Run may have been cleaned up`);
+  new ArtifactMissingError(`nothing is stored at ${path}; the Run that produced the artifact may have been deleted`);
 
 /** @param where the artifact's location; `ours` is the location that this Runtime uses instead */
 export const otherStoreError = (where: string, ours: string) =>

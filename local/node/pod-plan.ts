@@ -133,7 +133,7 @@ function planContainer(
   if (socket !== undefined) {
     return {
       reason: "UnsupportedVolume",
-      message: `the path of the state directory is too long for a socket (${socket}); choose a shorter path`,
+      message: `the path of the state directory is too long for a Unix socket (${socket}); choose a shorter path`,
     };
   }
   const env: Record<string, string> = {};

@@ -7,7 +7,7 @@ const refused: Record<string, { status: unknown; error: string; want: string }> 
   "a phase that this version does not know": {
     status: { phase: "Paused" },
     error: "UnknownPhaseError",
-    want: 'status.phase "Paused" is not a state of the run statechart (Pending, Scheduled, Running, Ready, Finalizing, Succeeded, Failed, Timeout, Cancelled); a newer version wrote it',
+    want: 'status.phase "Paused" is not a state of the run statechart (Pending, Scheduled, Running, Ready, Finalizing, Succeeded, Failed, Timeout, Cancelled); the status was written by a newer version of kruntimes',
   },
   "no phase": {
     status: {},

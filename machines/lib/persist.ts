@@ -14,7 +14,7 @@ export class UnknownPhaseError extends Error {
 
   constructor(chart: string, phase: string, known: readonly string[]) {
     super(
-      `status.phase "${phase}" is not a state of the ${chart} statechart (${known.join(", ")}); a newer version wrote it`,
+      `status.phase "${phase}" is not a state of the ${chart} statechart (${known.join(", ")}); the status was written by a newer version of kruntimes`,
     );
     this.chart = chart;
     this.phase = phase;

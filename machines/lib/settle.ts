@@ -21,9 +21,7 @@ export class UnsettledError extends Error {
   readonly events: readonly string[];
 
   constructor(chart: string, events: readonly string[]) {
-    super(
-      `the ${chart} statechart does not settle: ${events.join(", ")}; its observer must eventually return no event`,
-    );
+    super(`the ${chart} statechart does not settle: ${events.join(", ")}; its observe function keeps returning events`);
     this.chart = chart;
     this.events = events;
   }

@@ -70,7 +70,8 @@ export function followsSteps<Fields extends WithSteps>({
       guard: "mustStartAnother",
       target: "Failed",
       actions: write(giveUp, { reason: "WorkspaceLost" }),
-      description: "The job's workspace was lost, and a later step needs its files. A running step can finish first.",
+      description:
+        "The job's workspace was lost, and a later step needs its files. The failure is reported after any running step has finished.",
       meta: { writer: "controller", reason: "WorkspaceLost" },
     },
   } as const;

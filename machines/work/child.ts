@@ -74,7 +74,7 @@ export function followsChild<Fields extends object, Name extends object, const C
         target: "Failed",
         actions: write(fail, { reason: "ChildDeleted" }),
         description:
-          "The child object was deleted before it finished, and an object with another owner now has its name.",
+          "The child object was deleted before it finished, and an unrelated object was created with the same name.",
         meta: { writer: "controller", reason: "ChildDeleted" },
       },
       {

@@ -24,7 +24,7 @@ export function neverBegins<Fields extends object, Skip extends Reason>(of: {
       target: "Failed",
       actions: write(of.fail),
       description:
-        "The job or step is due to start, but a value or an artifact that it needs is missing, or the status has no space for it.",
+        "The job or step cannot start, because a required value or artifact is missing or the WorkflowRun's status is too large.",
       meta: { writer: "controller", reason: cannotStartReasons },
     },
     SKIP: {

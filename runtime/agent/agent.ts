@@ -273,7 +273,7 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       );
     } catch (error) {
       if (!life.signal.aborted)
-        logger.error("could not resume a Run whose claim was confirmed late", {
+        logger.error("could not continue a Run after a delayed confirmation of its claim", {
           run: keyOf({ metadata }),
           runUid: metadata.uid,
           error,
@@ -304,7 +304,8 @@ export function createAgent(deps: AgentDeps, onReady: (ready: boolean) => void =
       await killAttempt(deps, id, "cancelled", life.signal);
       await forgetAttempt(deps, id, life.signal);
     } catch (error) {
-      if (!life.signal.aborted) logger.warn("could not stop an execution that has no Run", { ...id, error });
+      if (!life.signal.aborted)
+        logger.warn("could not stop a program that no longer belongs to a Run", { ...id, error });
     }
   }
 

@@ -98,7 +98,7 @@ const invalid: Record<string, { plant: Plant; message: RegExp }> = {
       await f.writeFile(`${dir}/h`, bytes("x"));
       f.plantHardLink(`${dir}/h`, "/workspace/other");
     },
-    message: /artifact "h" has hard links \(2 names\)/,
+    message: /artifact "h" has 2 hard links, which artifacts do not support/,
   },
   "a link deep inside": {
     plant: async (f) => {
@@ -120,7 +120,7 @@ const invalid: Record<string, { plant: Plant; message: RegExp }> = {
       await f.writeFile(`${dir}/d/h`, bytes("x"));
       f.plantHardLink(`${dir}/d/h`, `${dir}/d/i`);
     },
-    message: /artifact "d": "h" has hard links/,
+    message: /artifact "d": "h" has 2 hard links/,
   },
   "a name that is not UTF-8": {
     plant: async (f) => f.plant(`${dir}/x`, "File", bytes("x"), Uint8Array.from([0x61, 0xff])),
@@ -168,7 +168,7 @@ const invalid: Record<string, { plant: Plant; message: RegExp }> = {
     plant: async (f) => {
       for (const name of ["a", "b", "c", "d"]) await f.writeFile(`${dir}/${name}`, bytes("x"));
     },
-    message: /more than 3 artifacts; put them into one directory/,
+    message: /more than 3 artifacts; put the files into a subdirectory/,
   },
   "a file over the limit": {
     plant: (f) => f.writeFile(`${dir}/a`, Buffer.alloc(1001)),

@@ -73,7 +73,9 @@ async function childrenOf(files: Files, directory: string, maxArtifacts: number)
   } catch (error) {
     if (isFilesError(error, "Missing")) return []; // the Run removed it: it has no artifacts
     if (isFilesError(error, "TooMany")) {
-      throw new ArtifactInvalidError(`there are more than ${maxArtifacts} artifacts; put them into one directory`);
+      throw new ArtifactInvalidError(
+        `there are more than ${maxArtifacts} artifacts; put the files into a subdirectory, which counts as one artifact`,
+      );
     }
     return await blameArtifact("KRUNTIME_ARTIFACTS_DIR", () => Promise.reject(error));
   }
@@ -87,7 +89,7 @@ async function examine(files: Files, request: CollectRequest, entry: Entry, budg
   if (violation !== undefined) throw new ArtifactInvalidError(`artifact: ${violation.message}; ${violation.advice}`);
   if (request.reveals?.(entry.name)) {
     throw new ArtifactInvalidError(
-      "an artifact name contains the value of a Secret, which anyone who can read Runs would see; rename the artifact",
+      "an artifact name contains the value of a Secret, and artifact names are visible to anyone who can read the Run; rename the artifact",
     );
   }
   if (type === "Directory") {

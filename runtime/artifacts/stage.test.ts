@@ -253,7 +253,7 @@ test("two inputs cannot have one path", async () => {
     { ref: s.file, path: "x" },
     { ref: s.directory, path: "x" },
   ]);
-  await expect(staging).rejects.toThrow(/spec\.artifactInputs\[1\].*another input has the same path/);
+  await expect(staging).rejects.toThrow(/spec\.artifactInputs\[1\].*another artifact input has the same path/);
 });
 
 const wrongRefs: Record<string, { change: (ref: ArtifactRef) => ArtifactRef; message: RegExp }> = {
@@ -263,11 +263,11 @@ const wrongRefs: Record<string, { change: (ref: ArtifactRef) => ArtifactRef; mes
   },
   "a smaller size": {
     change: (ref) => ({ ...ref, sizeBytes: ref.sizeBytes - 1 }),
-    message: /has 8 bytes, but its reference specifies 7/,
+    message: /has 8 bytes, but should have 7/,
   },
   "a larger size": {
     change: (ref) => ({ ...ref, sizeBytes: ref.sizeBytes + 1 }),
-    message: /has 8 bytes, but its reference specifies 9/,
+    message: /has 8 bytes, but should have 9/,
   },
   "an artifact that is gone": {
     change: (ref) => ({ ...ref, location: { filesystem: { path: "runs/producer/artifacts/gone" } } }),

@@ -60,10 +60,11 @@ export async function stageInputs(
     try {
       if (store === undefined) {
         throw new ArtifactInvalidError(
-          "the Runtime has no artifactStore; configure it with the store that contains the artifact",
+          "the Runtime has no artifactStore; set spec.artifactStore to the store that contains the artifact",
         );
       }
-      if (taken.has(path)) throw new ArtifactInvalidError("another input has the same path; choose a different one");
+      if (taken.has(path))
+        throw new ArtifactInvalidError("another artifact input has the same path; choose a different path");
       taken.add(path);
       await stageOne(files, store, request, { ref: input.ref, path }, incoming);
     } catch (error) {
@@ -126,7 +127,7 @@ async function receive(
   try {
     if (artifact.sizeBytes !== ref.sizeBytes) {
       throw new ArtifactInvalidError(
-        `the stored artifact has ${artifact.sizeBytes} bytes, but its reference specifies ${ref.sizeBytes}; it was replaced or damaged`,
+        `the stored artifact has ${artifact.sizeBytes} bytes, but should have ${ref.sizeBytes}; it was replaced or damaged`,
       );
     }
     const writer = await files.createFile(into, ref.executable ? executableMode : stagedFileMode);
@@ -150,7 +151,7 @@ async function receive(
     const digest = `sha256:${hash.digest("hex")}`;
     if (sizeBytes > ref.sizeBytes || digest !== ref.digest) {
       throw new ArtifactInvalidError(
-        `the downloaded data has digest ${digest}, but the reference specifies ${ref.digest}; do not use this artifact`,
+        `the downloaded data has digest ${digest}, but the expected digest is ${ref.digest}; do not use this artifact`,
       );
     }
   } finally {

@@ -79,7 +79,7 @@ class Guard {
       throw new ArtifactInvalidError(`the archive has more than ${this.#limits.entries} entries`);
     }
     if (path.split("/").length > this.#limits.depth) {
-      throw new ArtifactInvalidError(`"${path}" has more than ${this.#limits.depth} levels`);
+      throw new ArtifactInvalidError(`"${path}" has more than ${this.#limits.depth} levels of directories`);
     }
     this.#bytes += sizeBytes;
     if (this.#bytes > this.#limits.bytes) {

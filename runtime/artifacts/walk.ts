@@ -100,11 +100,13 @@ export function plainKind(entry: Entry, what: string): "File" | "Directory" {
       return "Directory";
     case "File":
       if (entry.links > 1) {
-        throw new ArtifactInvalidError(`${what} has hard links (${entry.links} names); store a copy of it instead`);
+        throw new ArtifactInvalidError(
+          `${what} has ${entry.links} hard links, which artifacts do not support; store a copy of the file instead`,
+        );
       }
       return "File";
     case "Symlink":
-      throw new ArtifactInvalidError(`${what} is a symbolic link; store a copy of what it points to (cp -L)`);
+      throw new ArtifactInvalidError(`${what} is a symbolic link; store a copy of its target instead (cp -L)`);
     case "Other":
       throw new ArtifactInvalidError(`${what} is a device, pipe or socket; only files and directories can be stored`);
   }

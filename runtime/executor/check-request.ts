@@ -20,10 +20,7 @@ export function checkRequest(request: ExecuteRequest): void {
     checkText(`args[${index}]`, arg);
   });
   if (request.script === undefined && (request.args[0] ?? "") === "") {
-    refuse(
-      "args",
-      "is the whole command when there is no script, so its first item must be a program; set script or args",
-    );
+    refuse("args", "must start with the name of a program when there is no script; set script or args");
   }
   checkText("path_prefix", request.pathPrefix ?? "");
   checkVariables("env", request.env);

@@ -151,7 +151,7 @@ test("a PATH of the Run's own that hides a program is named as the cause", () =>
   const told = (own: string | undefined, program = "bash") =>
     startFailure(failure("ENOENT"), [program], { own, container: process.env.PATH }).message;
   expect(told("/opt/tool/bin")).toMatch(
-    /^bash was not found, because env sets PATH to "\/opt\/tool\/bin": add \/.*bin to it, or extend PATH in the script$/,
+    /^bash was not found, because env sets PATH to "\/opt\/tool\/bin": add \/.*bin to that PATH, or extend PATH in the script$/,
   );
   expect(told("/opt/tool/bin", "frob")).toBe("frob was not found");
   expect(told(undefined, "frob")).toBe("frob was not found");

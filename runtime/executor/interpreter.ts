@@ -131,7 +131,7 @@ function hidden(program: string, { own, container }: SearchPaths): string | unde
   const candidate = findProgram(program, container);
   if (candidate === undefined) return undefined;
   const directory = candidate.slice(0, candidate.lastIndexOf("/"));
-  return `${program} was not found, because env sets PATH to ${JSON.stringify(own)}: add ${directory} to it, or extend PATH in the script`;
+  return `${program} was not found, because env sets PATH to ${JSON.stringify(own)}: add ${directory} to that PATH, or extend PATH in the script`;
 }
 
 /** A script that is there but "not found" names an interpreter that is not. */

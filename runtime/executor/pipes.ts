@@ -84,7 +84,7 @@ export class NamedPipes implements PipeSource {
 
   #open(): Pipe {
     const name = this.#names.pop();
-    if (name === undefined) throw new Error("no named pipe is left");
+    if (name === undefined) throw new Error("no unused named pipe is available");
     // A reader that does not wait for a writer first; then the writer finds a reader and does not wait either.
     const readEnd = openSync(name, constants.O_RDONLY | constants.O_NONBLOCK);
     try {

@@ -64,7 +64,10 @@ export function runtimeService({ executions, health, log, clock }: ServiceOption
       const id = idFromWire(request);
       const reader: Reader = { ...watcher, write: (events) => watcher.write({ events: events.map(eventToWire) }) };
       const outcome = await deliver(executions.log(id), request.fromSeq, reader, () => executions.knows(id), clock);
-      if (outcome === "overtaken") throw new OvertakenError("another watch acknowledged later events");
+      if (outcome === "overtaken")
+        throw new OvertakenError(
+          "the requested events were discarded, because another watch has already acknowledged them",
+        );
       if (outcome === "gone" && !watcher.gone.aborted) throw new ExecutionNotFoundError(id);
     },
     failureOf(error): Failure {

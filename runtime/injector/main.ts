@@ -68,7 +68,7 @@ function explain(error: unknown, target: string): string {
     case "EACCES":
     case "EPERM":
     case "EROFS":
-      return `cannot write to ${target} (${code}): the Pod's fsGroup must be a group of user ${process.getuid?.()}`;
+      return `cannot write to ${target} (${code}): set the Pod's fsGroup to a group that user ${process.getuid?.()} belongs to`;
     default:
       return `cannot write to ${target}: ${message}`;
   }

@@ -171,7 +171,9 @@ export class RunLog {
   async #reportWithheld(): Promise<void> {
     if (this.#isWithheldReported) return;
     this.#isWithheldReported = true;
-    await this.system("the limit for ::add-mask:: values was exceeded, so the rest of the output is hidden");
+    await this.system(
+      "the limit for ::add-mask:: values was exceeded; the rest of the output is hidden because it could contain unmasked secrets",
+    );
   }
 
   async #send(stream: "stdout" | "stderr", pieces: readonly Piece[], time: number): Promise<void> {

@@ -36,7 +36,7 @@ export class Lookup {
     const then =
       this.#workspace === undefined
         ? ""
-        : `, then use a new workspace: workspace ${this.#workspace} stays on a Pod that was created before the change`;
+        : `, then use a new workspace, because the Pod of workspace ${this.#workspace} does not receive the change`;
     throw new MissingReferenceError(
       `${kind} ${name} is not available to Runs of Runtime ${this.#runtime}; add it to spec.${listedIn[kind]} of the Runtime${then}`,
     );

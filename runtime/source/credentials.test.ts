@@ -53,7 +53,7 @@ const bad: Record<string, { url: string; values: Record<string, string>; says: s
   },
   "a user without a password": { url: https, values: { username: "ada" }, says: "has no value for key token" },
   "an empty password": { url: https, values: { password: "" }, says: "has no value for key password" },
-  "a password of two lines": { url: https, values: { password: "a\nb" }, says: "key password of Secret git cannot be" },
+  "a password of two lines": { url: https, values: { password: "a\nb" }, says: "key password of Secret git must be" },
   "a user with a zero byte": { url: https, values: { username: "a\0", password: "p" }, says: "key username" },
   "no key": {
     url: ssh,

@@ -33,7 +33,7 @@ export function gitCredentials(repoURL: string, secret: string, data: ReferenceD
       .replace(/\r?\n$/, "");
     if (isUtf8(value) && text !== "" && !/[\0\r\n]/.test(text)) return text;
     throw new MissingReferenceError(
-      `key ${key} of Secret ${secret} cannot be used to log in: it must be a single line of text; store it without line breaks`,
+      `key ${key} of Secret ${secret} must be a single line of text; store it without line breaks`,
     );
   };
   const username = data.get("username");

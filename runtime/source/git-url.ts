@@ -27,14 +27,14 @@ export function parseGitUrl(url: string, allowFiles = false): GitUrl {
       if (parsed.username !== "" || parsed.password !== "") {
         // Not repeated in the message, which many may read.
         throw new SourceFailedError(
-          "repoURL contains credentials; put them into a Secret and name it in source.credentialsSecretName",
+          "repoURL contains credentials; move them to a Secret and set source.credentialsSecretName",
         );
       }
       return { transport: "https", host: parsed.host };
     case "ssh:":
       if (parsed.password !== "") {
         throw new SourceFailedError(
-          "repoURL contains a password; use a key in a Secret, named in source.credentialsSecretName",
+          "repoURL contains a password; store an SSH key in a Secret and set source.credentialsSecretName",
         );
       }
       if (!/^[A-Za-z0-9[]/.test(parsed.host) || parsed.username.startsWith("-")) throw refuse(url, "has no valid host");

@@ -25,7 +25,7 @@ export async function writeInlineSource(
   const content = Buffer.from(text);
   if (content.length > maxInlineBytes) {
     throw new SourceFailedError(
-      `source.inline has ${content.length} bytes, over the limit of ${maxInlineBytes}; put it into a git repository`,
+      `source.inline has ${content.length} bytes, over the limit of ${maxInlineBytes}; move the script to a Git repository`,
     );
   }
   await files.makeDirectory(path.slice(0, path.lastIndexOf("/")));

@@ -174,7 +174,9 @@ function fetchAdvice({ ref, credentials }: GitRequest, maxBytes: number): string
 }
 
 function oversize(maxBytes: number): SourceFailedError {
-  return new SourceFailedError(`the repository is larger than ${maxBytes} bytes; use a smaller one or an artifact`);
+  return new SourceFailedError(
+    `the repository is larger than ${maxBytes} bytes; use a smaller repository, or pass the files as an artifact`,
+  );
 }
 
 function printable(text: string): string {

@@ -55,7 +55,7 @@ test("a token taken from a Pod is worth its own Runs, and nothing of another Pod
     thief.of(runs).update({ ...run, status: { ...run.status, phase: "Succeeded" } } as Run, "status");
   const refused = await end(ofSecond).catch((error: unknown) => error);
   expect(isForbidden(refused), String(refused)).toBe(true);
-  expect(String(refused)).toContain("only the agent of the assigned Pod may write the status");
+  expect(String(refused)).toContain("an agent may only write the status of Runs that are assigned to its own Pod");
   // Its own Run it may end: that is what the token is for.
   expect((await end(ofFirst)).status?.phase).toBe("Succeeded");
   await expect(thief.of(runs).create(bashRun(namespace.name, "c", "true"))).rejects.toMatchObject({ code: 403 });

@@ -272,7 +272,7 @@ test("artifacts that are not stored soon after the time limit are given up, befo
   await world.assign("a");
   const status = await world.untilOver("a");
   expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable", outputs: { made: "1" } });
-  expect(status.message).toMatch(/were not stored within 50s after the timeout; raise spec.timeout/);
+  expect(status.message).toMatch(/was still unfinished 50s after the Run's timeout; increase spec.timeout/);
   // The controller takes a Run away 60 s after its time limit.
   expect(parseDuration(status.duration)).toBeLessThan(62_000);
   expect(parseDuration(status.duration)).toBeGreaterThan(59_000);
@@ -430,6 +430,6 @@ test("a Run in a workspace is told that a new workspace comes to a Pod that has 
   await world.createRun("a", { env: fromDb, workspace: { name: "ws" } });
   await world.assign("a");
   expect((await world.untilOver("a")).message).toContain(
-    "add it to spec.secrets of the Runtime, then use a new workspace: workspace ws stays on a Pod that was created before the change",
+    "add it to spec.secrets of the Runtime, then use a new workspace, because the Pod of workspace ws does not receive the change",
   );
 });

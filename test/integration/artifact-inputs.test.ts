@@ -73,7 +73,7 @@ const digest = (bytes: Uint8Array) => `sha256:${createHash("sha256").update(byte
 const refused: Record<string, { inputs: () => Promise<Run["spec"]["artifactInputs"]>; says: RegExp }> = {
   "a wrong digest": {
     inputs: async () => [input("file", "x", { digest: `sha256:${"0".repeat(64)}` })],
-    says: /spec\.artifactInputs\[0\] \("file" to "x"\): the downloaded data has digest sha256:[0-9a-f]{64}, but the reference specifies/,
+    says: /spec\.artifactInputs\[0\] \("file" to "x"\): the downloaded data has digest sha256:[0-9a-f]{64}, but the expected digest is/,
   },
   "bytes that were changed since": {
     inputs: async () => {
@@ -87,7 +87,7 @@ const refused: Record<string, { inputs: () => Promise<Run["spec"]["artifactInput
       await rm(stored(ref("vanished")));
       return [input("vanished", "x")];
     },
-    says: /nothing is stored at runs\/.*\/artifacts\/vanished; the producing Run may have been cleaned up/,
+    says: /nothing is stored at runs\/.*\/artifacts\/vanished; the Run that produced the artifact may have been deleted/,
   },
   "an archive with a way out": {
     inputs: async () => {

@@ -233,7 +233,7 @@ test("a name may have its kind before it, and a word that is a kind is told as o
   expect((await krt("logs", "run.kruntimes.io/called")).out).toBe("said\n");
   expect(await krt("describe", "runs")).toMatchObject({
     code: 5,
-    err: 'krt: Run "runs" not found in namespace default\n     To list Runs, run `krt list`. To select one, give only its name, without the kind.\n',
+    err: 'krt: Run "runs" not found in namespace default\n     To list Runs, run `krt list`. To select a single object, specify its name without the kind.\n',
   });
   expect((await krt("delete", "run/called")).out).toBe("Run called deleted\n");
 });

@@ -137,7 +137,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       },
     },
     code: 4,
-    want: "krt: cannot read the log of Run hello from the node of Pod bash-1: dial tcp 10.0.0.7:10250: connect: no route to host\n     Check the Pod and its node with `kubectl get pod bash-1 -n team -o wide` and `kubectl get nodes`. You can read the log again when both are available.\n",
+    want: "krt: cannot read the log of Run hello from the node of Pod bash-1: dial tcp 10.0.0.7:10250: connect: no route to host\n     Check the Pod and its node with `kubectl get pod bash-1 -n team -o wide` and `kubectl get nodes`. The log is readable again when the Pod and the node are available.\n",
   },
   "a log that went with its Pod": {
     args: ["logs", "hello"],
@@ -155,7 +155,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
       status: { reason: "Expired", message: "the log of Pod bash-1 no longer contains the cursor's position" },
     },
     code: 5,
-    want: "krt: the node has already deleted the next part of the log of Run hello\n     To see the remaining log and the number of missing records, run `krt logs hello -n team`.\n",
+    want: "krt: part of the log of Run hello was deleted from the node before krt could read it\n     To see the remaining log and the number of missing records, run `krt logs hello -n team`.\n",
   },
   "a log with too many readers": {
     args: ["logs", "hello"],

@@ -113,7 +113,7 @@ test("a refused move says who, from where, to where", () => {
 
 const claim = { object: run("Running"), oldObject: run("Scheduled") };
 const onlyOwn =
-  "only the agent of the assigned Pod may write the status of a Run, using the token of that Pod; this Run is assigned to Pod p";
+  "an agent may only write the status of Runs that are assigned to its own Pod, and must use the token of that Pod; this Run is assigned to Pod p";
 
 const fence: Record<string, { request: Omit<Request, "username">; refused: string[] }> = {
   "the agent of the Pod claims": { request: { ...claim, pod: own }, refused: [] },

@@ -85,7 +85,7 @@ test.each(Object.entries(results))("%s", (text, want) => {
 const failures: Record<string, RegExp> = {
   "«case(steps.a.outputs.x, 'yes', 'no')»": /a condition in case\(\) must be true or false/,
   "«steps.a.outputs.nope»":
-    /^\$\{\{ steps\.a\.outputs\.nope \}\} at 1:1: steps\.a\.outputs has no "nope"; it has x, json, empty, key, Case and case$/,
+    /^\$\{\{ steps\.a\.outputs\.nope \}\} at 1:1: steps\.a\.outputs has no "nope"; available keys: x, json, empty, key, Case and case$/,
   "x\n  «contains('a', steps.a.outputs.nope)»": /at 2:3: steps\.a\.outputs has no "nope"/,
   "«steps.a.outputs.constructor»": /steps\.a\.outputs has no "constructor"/,
   "«steps.a.outputs.nope && 'x'»": /steps\.a\.outputs has no "nope"/,

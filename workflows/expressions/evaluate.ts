@@ -250,7 +250,7 @@ function member(value: unknown, name: string, parent: string): unknown {
     if (Object.hasOwn(value, name)) return Reflect.get(value, name);
     const other = Object.keys(value).find((key) => same(key, name));
     if (other !== undefined) return Reflect.get(value, other);
-    throw new MissingValue(`${parent} has no "${name}"; it has ${listOf(Object.keys(value))}`);
+    throw new MissingValue(`${parent} has no "${name}"; available keys: ${listOf(Object.keys(value))}`);
   }
   throw new MissingValue(`${parent} has no "${name}"`);
 }

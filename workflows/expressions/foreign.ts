@@ -7,7 +7,7 @@ export const foreignNames: ReadonlyMap<string, string> = new Map([
   ["vars", "Set the value in the Workflow's env, or pass it as an input."],
   [
     "runner",
-    "The script runs in a Runtime Pod. Get this information from a command such as `uname -m`, and keep files in the working directory.",
+    "To get information about the machine, run a command such as `uname -m` in the script. For temporary files, use the working directory.",
   ],
   ["services", "Deploy the service separately, and connect to its Kubernetes Service."],
   ["hashfiles", "Compute the hash in a step with `sha256sum FILES`, and pass it on as an output."],

@@ -61,7 +61,7 @@ export function plainTriggers(spec: Spec, path = "spec", errors: FieldError[] = 
     errors.push(
       duplicate(
         at,
-        "the workflow has both on and true, which is how YAML reads an unquoted on",
+        "the workflow has both the key on and the key true (YAML 1.1 reads an unquoted on as true)",
         "Remove the key true.",
       ),
     );

@@ -84,7 +84,7 @@ export function compileScript(
 }
 
 const unknown = {
-  message: "expressions cannot be used in this script, because its language is unknown",
+  message: "expressions cannot be used in this script, because kruntimes cannot determine the script's language",
   advice:
     "Start the script with a line such as #!/bin/bash or #!/usr/bin/env python3, or use a Runtime with an interpreter.",
 };

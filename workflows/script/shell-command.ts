@@ -69,7 +69,7 @@ export class ShellCommand {
     if (this.#target === "text") return this.inputRefusal();
     if (openSubscript.test(word.text)) {
       return {
-        message: "the shell evaluates an array index as arithmetic, which can run commands",
+        message: "the shell evaluates an array index as arithmetic, which allows command injection",
         advice: useVariable,
       };
     }
@@ -99,7 +99,7 @@ export class ShellCommand {
     const option = this.#args.find((each) => /^-[A-Za-z]*[in]/.test(each));
     if (option === undefined) return undefined;
     return {
-      message: `${name} ${option} would evaluate the value, which can run commands`,
+      message: `${name} ${option} would evaluate the value, which allows command injection`,
       advice: useVariable,
     };
   }
@@ -123,7 +123,7 @@ function asCode(reader: string): Refusal {
 
 function asName(command: string): Refusal {
   return {
-    message: `${command} treats the value as a variable name, and a crafted name can run commands`,
+    message: `${command} treats the value as a variable name, which allows command injection`,
     advice: "Use a literal variable name.",
   };
 }

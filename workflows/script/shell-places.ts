@@ -11,11 +11,12 @@ export const places = {
 /** Why an expression is not allowed in a shell context, regardless of the command. */
 export const refusals = {
   arithmetic: {
-    message: "the shell evaluates this value as arithmetic, which can run commands",
+    message: "the shell evaluates this value as arithmetic, which allows command injection",
     advice: "Assign the value to a shell variable, check that it is a number, and then use the variable.",
   },
   calculatedTest: {
-    message: "[[ ]] evaluates the operands of -eq, -ne, -lt, -le, -gt and -ge as arithmetic, which can run commands",
+    message:
+      "[[ ]] evaluates the operands of -eq, -ne, -lt, -le, -gt and -ge as arithmetic, which allows command injection",
     advice: "Use [ ] with the same operator, because it only accepts numbers.",
   },
   parameter: {

@@ -132,7 +132,7 @@ test("what these values do when they are pasted instead", () => {
   expect(harmful).toEqual([...hostileValues.slice(2, 6), hostileValues[8]]);
 });
 
-const calculated = /evaluate.*, which can run commands/;
+const calculated = /evaluate.*, which allows command injection/;
 const asName = /as a variable name/;
 const asCode = /would run the value as code/;
 

@@ -4,7 +4,7 @@ import { canUse, couldFit, fits } from "../slot.ts";
 const reason = "InsufficientCapacity";
 const tooSmall: Verdict = { reason, message: "too small", lasting: true };
 const isolated: Verdict = { reason, message: "used exclusively by another Run" };
-const notEmpty: Verdict = { reason, message: "not empty as isolation: Pod requires" };
+const notEmpty: Verdict = { reason, message: "already in use (isolation: Pod requires an empty Pod)" };
 const full: Verdict = { reason, message: "full" };
 const held: Verdict = { reason, message: "reserved for a Run that has waited longer" };
 

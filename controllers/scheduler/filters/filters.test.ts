@@ -219,7 +219,7 @@ const cases: Record<string, Case> = {
     filter: capacity,
     world: new SmallWorld("p").put("p", makeWorkload("b")),
     run: session,
-    want: "not empty as isolation: Pod requires",
+    want: "already in use (isolation: Pod requires an empty Pod)",
   },
   "an empty Pod takes a session": { filter: capacity, world: new SmallWorld("p"), run: session, want: undefined },
   "beside a session there is no room": {

@@ -1,7 +1,7 @@
 import type { Filter, Verdict } from "../framework.ts";
 
 const reason = "NoReadyPods";
-const shared: Verdict = { reason, message: "shared but the Run needs a Pod from spec.isolatedPods" };
+const shared: Verdict = { reason, message: "shared (the Run needs a Pod from spec.isolatedPods)" };
 const reserved: Verdict = { reason, message: "reserved for a Run with isolation: Pod" };
 const spent: Verdict = { reason, message: "used by another Run" };
 

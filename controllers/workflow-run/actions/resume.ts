@@ -69,7 +69,7 @@ function open(
     const result = gateOutputs(gate.node.name, gate.work.outputs, supplied);
     if (!result.ok) return refuse("InvalidOutputParameters", result.message, result.causes);
     if (!reserveBytes(bytesOf(result.outputs))) {
-      const message = `the outputs of gate ${gate.node.name} do not fit into the status of the WorkflowRun`;
+      const message = `the outputs of gate ${gate.node.name} would exceed the size limit of the WorkflowRun's status`;
       return refuse("InvalidOutputParameters", message);
     }
     events.push({ gate, event: { type: "RESUME", outputs: result.outputs, now } });

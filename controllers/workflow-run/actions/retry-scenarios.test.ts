@@ -374,7 +374,7 @@ test("what a run has frozen is asked of its copy: without it there is nothing to
   await world.plane.client.of(controllerRevisions).delete(copy?.metadata ?? { name: "", namespace });
   expect(await world.ask("ci", "Retry")).toMatchObject({
     reason: "NothingToRetry",
-    message: "the template snapshot of WorkflowRun ci no longer exists; create a new WorkflowRun",
+    message: "the saved copy of the Workflow for WorkflowRun ci no longer exists; create a new WorkflowRun",
   });
 });
 
@@ -393,7 +393,7 @@ test("a job that is a Workflow runs again in a new WorkflowRun, whole; the one b
   expect(await phases()).toEqual(["kept Succeeded 1", "call Failed 1", "z Skipped 0"]);
   expect(await world.ask(first, "Retry")).toMatchObject({
     reason: "NothingToRetry",
-    message: `WorkflowRun ${first} is a job of WorkflowRun ci; retry the parent instead`,
+    message: `WorkflowRun ${first} was started by a job of WorkflowRun ci; retry the parent instead`,
   });
   expect(await world.ask("ci", "Retry")).toMatchObject({
     message: "WorkflowRun ci was restarted: 2 jobs will run again",

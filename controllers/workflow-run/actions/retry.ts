@@ -19,7 +19,10 @@ export function retry(action: WorkflowAction, context: ApplyContext): Verdict {
   const { name } = context.run.metadata;
   const parent = ownerOf(context.run)?.name;
   if (parent !== undefined) {
-    return refuse("NothingToRetry", `WorkflowRun ${name} is a job of WorkflowRun ${parent}; retry the parent instead`);
+    return refuse(
+      "NothingToRetry",
+      `WorkflowRun ${name} was started by a job of WorkflowRun ${parent}; retry the parent instead`,
+    );
   }
   if (!before.hasTag("terminal")) {
     return refuse("WorkflowNotCompleted", `WorkflowRun ${name} has not ended; wait for it to finish, or stop it first`);
@@ -35,7 +38,7 @@ export function retry(action: WorkflowAction, context: ApplyContext): Verdict {
   if (plan === undefined) {
     return refuse(
       "NothingToRetry",
-      `the template snapshot of WorkflowRun ${name} no longer exists; create a new WorkflowRun`,
+      `the saved copy of the Workflow for WorkflowRun ${name} no longer exists; create a new WorkflowRun`,
     );
   }
   const parsed = nodeFieldSelector === "" ? undefined : parseNodeFieldSelector(nodeFieldSelector);
@@ -61,7 +64,7 @@ export function retry(action: WorkflowAction, context: ApplyContext): Verdict {
   const given = isOther ? { inputs: { ...override.given } } : {};
   const grows = bytesOf({ ...given, next }) - bytesOf(jobs);
   if (isOther && grows > 0 && !context.reserveBytes(grows)) {
-    const message = `these inputs do not fit into the status of WorkflowRun ${name}; pass long values as artifacts, or use fewer matrix instances`;
+    const message = `these inputs would make the status of WorkflowRun ${name} too large; pass long values as artifacts, or use fewer matrix instances`;
     return refuse("InvalidInputs", message);
   }
   const { suspend, shutdown } = run.spec;

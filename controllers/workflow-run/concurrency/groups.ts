@@ -63,7 +63,7 @@ export function createGroups(
     if (isDeadlocked(own))
       return {
         type: "SUPERSEDE",
-        message: `the enclosing job or WorkflowRun is also in ${where}, which would deadlock; use a different group`,
+        message: `the enclosing job or WorkflowRun is also in ${where}, so they would wait for each other forever; use a different group`,
       };
     const key = `${own.run.metadata.namespace}/${own.group}`;
     const members = cache

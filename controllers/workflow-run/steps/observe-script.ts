@@ -114,12 +114,12 @@ function observeEnd(run: Run, input: StepContext): StepEvent | undefined {
     case "Succeeded": {
       const size = bytesOf([status.outputs, status.artifactRefs]);
       if (!budget.take(size)) {
-        const text = `the outputs and artifacts of Run ${run.metadata.name} do not fit into the status of the WorkflowRun`;
+        const text = `the outputs and artifacts of Run ${run.metadata.name} would exceed the size limit of the WorkflowRun's status`;
         return failed("OutputsTooLarge", { message: text });
       }
       const artifacts = artifactCount(job, run);
       if (artifacts > maxJobArtifacts) {
-        const text = `Run ${run.metadata.name} brings the job to ${artifacts} distinct artifacts, but the limit is ${maxJobArtifacts}; store a directory as one artifact, or split the job`;
+        const text = `after Run ${run.metadata.name}, the job would have ${artifacts} distinct artifacts, but the limit is ${maxJobArtifacts}; store a directory as one artifact, or split the job`;
         return failed("ArtifactInvalid", { message: text, ...(outputs && { outputs }) });
       }
       return { type: "CHILD_SUCCEEDED", ...(outputs && { outputs }), ...end };
@@ -147,7 +147,9 @@ function leftBy(run: Run, input: StepContext): Left {
   const { outputs } = status ?? {};
   if (outputs === undefined) return { message };
   if (budget.takeOutputs(outputs)) return { outputs, message };
-  return { message: `${message}; the outputs of Run ${metadata.name} do not fit into the status of the WorkflowRun` };
+  return {
+    message: `${message}; the outputs of Run ${metadata.name} would exceed the size limit of the WorkflowRun's status`,
+  };
 }
 
 function wordsOf(run: Run, { context, job }: StepContext): string | undefined {

@@ -27,7 +27,7 @@ const failures: readonly Failure[] = [
     codes: /^KMS\.AccessDenied/,
     isFinal: true,
     says: (from) =>
-      `is encrypted with a KMS key that denies access; allow ${from} kms:GenerateDataKey and kms:Decrypt on the key`,
+      `is encrypted with a KMS key that denies access; grant kms:GenerateDataKey and kms:Decrypt on the key to ${from}`,
   },
   {
     codes: /^KMS\.(Disabled|NotFound|(KMS)?InvalidState|InvalidKeyUsage)/,

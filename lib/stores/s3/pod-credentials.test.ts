@@ -81,7 +81,7 @@ describe("EKS Pod Identity", () => {
 
   test.each<[typeof answer, boolean, RegExp]>([
     ["reset", true, /Pod Identity agent is unavailable/],
-    [{ status: 404, body: token }, false, /agent denied them; check the association.*404/],
+    [{ status: 404, body: token }, false, /agent denied the request; check the Pod Identity association.*404/],
   ])("the answer %j is explained", async (given, isRetryable, message) => {
     answer = given;
     expect(await openStore()()).toEqual(failure(isRetryable, message));

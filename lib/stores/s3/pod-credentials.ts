@@ -96,16 +96,16 @@ function diagnose(error: unknown, env: Environment): Diagnosis & { readonly code
   if (usesPodIdentity(env)) {
     const isFinal = status >= 400 && status < 500 && status !== 408 && status !== 429;
     const advice = isFinal
-      ? "the EKS Pod Identity agent denied them; check the association of the Runtime's ServiceAccount and the trust policy of its role"
+      ? "the EKS Pod Identity agent denied the request; check the Pod Identity association of the Runtime's ServiceAccount and the trust policy of the IAM role"
       : "the EKS Pod Identity agent is unavailable; check the Pod eks-pod-identity-agent on this node";
     return { isFinal, advice, codes };
   }
   if (name === "CredentialsProviderError") {
     const advice =
-      "the Pod has none; set spec.artifactStore.s3.credentialsSecretName of the Runtime, or give it a role with spec.serviceAccount.annotations";
+      "the Pod has none; set spec.artifactStore.s3.credentialsSecretName of the Runtime, or assign an IAM role with spec.serviceAccount.annotations";
     return { isFinal: true, advice, codes };
   }
-  const source = env.AWS_WEB_IDENTITY_TOKEN_FILE ? "STS" : "their provider";
+  const source = env.AWS_WEB_IDENTITY_TOKEN_FILE ? "STS" : "the credential provider";
   const unavailable = { isFinal: false, advice: `${source} is unavailable; check that the Pod can reach it` };
   return { ...(stsFailures.find((failure) => failure.codes.test(code)) ?? unavailable), codes };
 }

@@ -64,7 +64,7 @@ describe("faults", () => {
       "a missing KMS permission",
       refusal(403, "AccessDenied", "not authorized to perform: kms:Decrypt"),
       false,
-      /allow Secret s3 kms:GenerateDataKey and kms:Decrypt/,
+      /grant kms:GenerateDataKey and kms:Decrypt on the key to Secret s3/,
     ],
     ["a disabled KMS key", refusal(400, "KMS.DisabledException"), false, /KMS key that is disabled.*enable the key/],
     ["KMS throttling", refusal(400, "KMS.ThrottlingException"), true, /request quota of KMS/],

@@ -28,7 +28,7 @@ export function parseArtifactRequest(url: string): ArtifactRequest {
       failure(
         400,
         "BadRequest",
-        "set exactly one of the query parameters run and workflowRun to the object that lists the artifact",
+        "specify which object the artifact belongs to with exactly one of the query parameters run and workflowRun",
       ),
     );
   }

@@ -185,7 +185,7 @@ const refusals: Record<
   "bytes that were replaced behind the reference": {
     before: () => put("dist.bin", Buffer.from("shorter")),
     code: 500,
-    says: "artifact dist.bin has 7 bytes in the store, but its reference specifies 1000",
+    says: "artifact dist.bin has 7 bytes in the store, but should have 1000",
   },
   "a store that is down": {
     before: async () => {

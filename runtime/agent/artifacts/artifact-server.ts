@@ -102,7 +102,7 @@ function transfer(
 ): ArtifactHttpResponse {
   const { sizeBytes } = opened;
   if (sizeBytes !== ref.sizeBytes) {
-    const message = `artifact ${ref.name} has ${sizeBytes} bytes in the store, but its reference specifies ${ref.sizeBytes}`;
+    const message = `artifact ${ref.name} has ${sizeBytes} bytes in the store, but should have ${ref.sizeBytes}`;
     throw new StatusError(failure(500, "InternalError", `${message}; the store was modified outside kruntimes`));
   }
   const range = parseRange(headers.range, sizeBytes);

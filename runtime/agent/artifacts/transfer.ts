@@ -79,7 +79,7 @@ function revealedBy(outputs: Readonly<Record<string, string>>, secrets: readonly
   const [name, text] = Object.entries(outputs).find((output) => output.some(holds)) ?? [];
   if (name === undefined || text === undefined) return undefined;
   const which = holds(name) ? "the name of an output" : `output "${name}"`;
-  return `${which} contains the value of a Secret, which anyone who can read Runs would see; write the value to a file instead`;
+  return `${which} contains the value of a Secret, and outputs are visible to anyone who can read the Run; write the value to a file instead`;
 }
 
 /** Counts the artifacts. The upload, not this function, rejects too many artifacts or a replaced directory. */
@@ -127,7 +127,7 @@ export async function upload(
   const late = new AbortController();
   const signal = AbortSignal.any([ended, late.signal]);
   const given = formatDuration(afterLimitMs);
-  const tooLate = `the artifacts were not stored within ${given} after the timeout; raise spec.timeout`;
+  const tooLate = `the upload of the artifacts was still unfinished ${given} after the Run's timeout; increase spec.timeout`;
   const left = uploadDeadline(run, clock.now()) - clock.now();
   const cancel = Number.isFinite(left)
     ? clock.after(left, () => late.abort(new StoreUnavailableError(tooLate)))

@@ -241,7 +241,10 @@ export class AttemptRunner {
       } catch (thrown) {
         if (signal.aborted || this.#context.life.aborted) return;
         const error = asError(thrown);
-        this.#context.deps.logger.error("attempt: effect failed", { ...this.#attempt.logFields, error });
+        this.#context.deps.logger.error("attempt: an operation failed unexpectedly", {
+          ...this.#attempt.logFields,
+          error,
+        });
         this.#send({ type: "FAILED", reason: "StartFailed", message: error.message });
       }
     });

@@ -101,7 +101,9 @@ async function prepareShared(
   const uid = workspace?.metadata.uid;
   if (workspace === undefined || uid === undefined) throw new WorkspaceLostError(`workspace ${name} was deleted`);
   if (workspace.status?.boundPodUID !== deps.self.podUid || workspace.status.phase === "Lost") {
-    throw new WorkspaceLostError(`workspace ${name} is not bound to this Pod, so its files are lost`);
+    throw new WorkspaceLostError(
+      `workspace ${name} is bound to a different Pod or has been lost, so its files are not available`,
+    );
   }
   await workspaces.prepare(workspace, (used) => prepareWorkspace(deps.files, layout, { uid, used }));
 }

@@ -39,7 +39,7 @@ export function answerHead(
 function headerValue(name: string, value: unknown): string {
   if (typeof value === "object") throw refusal(`an object in the header "${name}"; use a string or a list of strings`);
   if (!nameForm.test(name) || !valueForm.test(String(value)))
-    throw refusal(`a character in the header "${name}" that HTTP does not allow there; encode it`);
+    throw refusal(`an invalid character in the header "${name}"; encode the value, for example with percent-encoding`);
   return String(value);
 }
 

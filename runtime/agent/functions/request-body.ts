@@ -21,7 +21,7 @@ export function utf8Body({ body, contentType = "application/json" }: FunctionCal
   try {
     return Buffer.from(new TextDecoder(encoding, { fatal: true }).decode(body));
   } catch {
-    const advice = "name its charset in Content-Type, or send it as application/octet-stream";
+    const advice = "specify its charset in Content-Type, or send it as application/octet-stream";
     throw new CallFailedError("InvalidInput", `the body is not valid ${charset ?? encoding}; ${advice}`);
   }
 }

@@ -72,7 +72,8 @@ export class AttemptLog {
     const recalled = this.#secrets ? undefined : await secretsNow(run.spec, new Lookup(references, self.runtime));
     if (recalled !== undefined) this.keepSecret(recalled.secrets);
     const log = this.open(id, await this.#sharedMasks(run));
-    if (recalled !== undefined) await log.system("the agent restarted; earlier records are in its previous log");
+    if (recalled !== undefined)
+      await log.system("the agent restarted; earlier records are in the log of its previous container");
     if (recalled?.isComplete === false) {
       await log.system(
         "a Secret that this Run uses is no longer available; if the program prints its value, the value will not be masked",

@@ -8,7 +8,10 @@ import type { OperationEvent } from "./operation.ts";
 
 export function startFailureOf(error: unknown): { reason: SessionFailure; message: string } {
   if (error instanceof AttemptOverError) {
-    return { reason: "AlreadyDone", message: "a command with this id has already run, and was not run again" };
+    return {
+      reason: "AlreadyDone",
+      message: "the command was skipped, because a command with the same id has already run",
+    };
   }
   const message = errorMessage(error);
   return { reason: error instanceof InvalidExecuteRequestError ? "Invalid" : "Lost", message };

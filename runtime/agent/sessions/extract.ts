@@ -93,7 +93,7 @@ export class Extraction {
     if (problem !== undefined) throw new InvalidOperationError(`the archive has an invalid entry: ${problem}`);
     const normalized = posix.join(name, ".");
     if (normalized.split("/").length > this.#limits.depth) {
-      throw invalidEntry(name, `has more than ${this.#limits.depth} levels`);
+      throw invalidEntry(name, `has more than ${this.#limits.depth} levels of directories`);
     }
     return normalized;
   }
@@ -104,7 +104,7 @@ export class Extraction {
     if (this.#paths.contains(posix.resolve(posix.dirname(path), target))) return;
     throw invalidEntry(
       name,
-      `is a link to ${quote(target)}, which is outside the session; use a relative link that stays inside, or tar --dereference`,
+      `is a link to ${quote(target)}, which is outside the session; link to a relative path inside the session, or create the archive with tar --dereference`,
     );
   }
 
@@ -123,7 +123,7 @@ export class Extraction {
   async #resolve(name: string): Promise<string> {
     const path = await this.#paths.resolve(`${this.#directory}/${name}`);
     if (isWithin(this.#directory, path)) return path;
-    throw invalidEntry(name, "goes through a link that leaves the destination directory");
+    throw invalidEntry(name, "would be written outside the destination directory through a symbolic link");
   }
 
   #countBytes(bytes: number): void {

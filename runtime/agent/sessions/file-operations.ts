@@ -125,7 +125,8 @@ export class FileOperations {
   }
 
   async #write({ path, mode, append }: Request<"writeFile">, content: AsyncIterable<Uint8Array>): Promise<number> {
-    if (namesDirectory(path)) throw new InvalidOperationError(`${quote(path)} names a directory; add a file name`);
+    if (namesDirectory(path))
+      throw new InvalidOperationError(`${quote(path)} refers to a directory; add a file name to the path`);
     const files = this.#files;
     const target = await this.#notRoot(path, "follow");
     await files.makeDirectory(posix.dirname(target));
@@ -153,7 +154,7 @@ export class FileOperations {
       const target = validName ? await files.readLink(entry) : undefined;
       if (!validName || target?.includes("\uFFFD")) {
         throw new InvalidOperationError(
-          `${quote(entry)} has a name or target that is not valid UTF-8; copy it with a command`,
+          `${quote(entry)} has a name or link target that is not valid UTF-8; run cp in the session to copy it`,
         );
       }
       if (target === undefined) await this.#copy(entry, await this.paths.resolve(copy), source, signal);
@@ -170,14 +171,16 @@ export class FileOperations {
   /** Resolves a path that is being removed or renamed. A link at the end of the path is not followed. */
   #entry(path: string): Promise<string> {
     if (posix.basename(path) === "..")
-      throw new InvalidOperationError(`${quote(path)} ends with ".."; name the directory itself`);
+      throw new InvalidOperationError(`${quote(path)} ends with ".."; specify the directory by its name`);
     return this.#notRoot(path, "keep");
   }
 
   async #notRoot(path: string, last: "follow" | "keep"): Promise<string> {
     const resolved = await this.paths.resolve(path, last);
     if (!this.paths.isRoot(resolved)) return resolved;
-    throw new InvalidOperationError(`${quote(path)} is a top-level directory of the session; name something inside it`);
+    throw new InvalidOperationError(
+      `${quote(path)} is a top-level directory of the session; specify a file or directory inside it`,
+    );
   }
 }
 

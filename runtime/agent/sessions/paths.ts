@@ -31,7 +31,7 @@ export function checkSessionPath(path: string): string | undefined {
   if (Buffer.byteLength(path) > maxPathBytes) return `the path is longer than ${maxPathBytes} bytes`;
   const segments = segmentsOf(path);
   if (segments.some((name) => Buffer.byteLength(name) > maxNameBytes)) {
-    return `a name in ${quote(path)} is longer than ${maxNameBytes} bytes`;
+    return `a file name in ${quote(path)} is longer than ${maxNameBytes} bytes`;
   }
   if (path.startsWith("/")) return undefined;
   if (segmentsOf(posix.normalize(startsAtHome(path) ? `.${path.slice(1)}` : path))[0] === "..") {
@@ -126,7 +126,7 @@ export class SessionPaths {
   }
 
   get #rule(): string {
-    return `use a path relative to its working directory (${this.#workingDirectory}), or a path below ~, $TMPDIR or $KRUNTIME_ARTIFACTS_DIR`;
+    return `use a path relative to the session's working directory (${this.#workingDirectory}), or a path below ~, $TMPDIR or $KRUNTIME_ARTIFACTS_DIR`;
   }
 
   #absolute(path: string): string {

@@ -92,7 +92,7 @@ describe("paths", () => {
     ["n".repeat(256), /longer than 255 bytes/],
     ["../other/file", /outside the session; use a relative path/],
     ["~/../other/file", /outside the session/],
-    ["/d/a", /outside the session; use a path relative to its working directory/],
+    ["/d/a", /outside the session; use a path relative to the session's working directory/],
     ["out/file", /outside the session \("out" is a link to "..\/other"\)/],
     ["absolute", /outside the session \("absolute" is a link/],
     ["self/../other/file", /outside the session/],
@@ -283,8 +283,12 @@ describe("extract", () => {
   test.each<[string, RawEntry[], RegExp]>([
     ["a parent segment", [{ path: "../d/a" }], /relative path without "\.\."/],
     ["an absolute name", [{ path: "/a" }], /relative path/],
-    ["a link to the outside", [link("l", "../../other")], /outside the session; use a relative link/],
-    ["a file below a link that leaves the destination", [link("l", "../d"), { path: "l/a" }], /leaves the destination/],
+    ["a link to the outside", [link("l", "../../other")], /outside the session; link to a relative path/],
+    [
+      "a file below a link that leaves the destination",
+      [link("l", "../d"), { path: "l/a" }],
+      /outside the destination directory/,
+    ],
     ["a chain of links", [link("s", "."), link("l", "s/s/../../other"), { path: "l/file" }], /outside the session/],
     ["a hard link to the outside", [{ path: "h", type: "Link", linkpath: "../../other/file" }], /relative path/],
     ["a pipe", [{ path: "p", type: "FIFO" }], /"p" has the type FIFO/],

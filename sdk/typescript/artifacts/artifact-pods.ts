@@ -36,7 +36,7 @@ export async function readersOf(
   const [name] = able;
   if (name === undefined) {
     return {
-      problem: `no Runtime in namespace ${namespace} uses the artifact's store (${storeOf(ref)}); create one (replicas: 0 is enough)`,
+      problem: `no Runtime in namespace ${namespace} uses the artifact's store (${storeOf(ref)}); create a Runtime with that artifactStore (replicas: 0 is enough)`,
     };
   }
   const selection = { namespace, labelSelector: `${labels.runtime} in (${able.join(",")}),!${labels.isolation}` };
@@ -56,14 +56,16 @@ export async function readersOf(
     }
   } catch (error) {
     if (isForbidden(error))
-      return { problem: `${none}, and starting a reader Pod requires permission to patch runtimes and watch pods` };
+      return {
+        problem: `${none}, and starting a temporary Pod for the download requires permission to patch runtimes and watch pods`,
+      };
     if (!late.signal.aborted) throw error;
   } finally {
     cancel();
   }
   signal?.throwIfAborted();
   return {
-    problem: `${none}, and the reader Pod did not start; see kubectl describe pods -n ${namespace} -l ${labels.runtime}=${name}`,
+    problem: `${none}, and the temporary Pod for the download did not start; see kubectl describe pods -n ${namespace} -l ${labels.runtime}=${name}`,
   };
 }
 

@@ -251,7 +251,7 @@ const failures: Record<
       await client.of(pods).delete(pod.metadata, { gracePeriodSeconds: 0 });
     },
     name: "ArtifactNotReadableError",
-    says: "no Pod of Runtime bash is ready, and starting a reader Pod requires permission to patch runtimes",
+    says: "no Pod of Runtime bash is ready, and starting a temporary Pod for the download requires permission to patch runtimes",
     times: 0,
   },
   "no Runtime with the store": {

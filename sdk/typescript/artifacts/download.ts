@@ -96,6 +96,6 @@ export class Download {
 
   #damaged(how: string): ArtifactDamagedError {
     const { name, sizeBytes, digest } = this.#ref;
-    return new ArtifactDamagedError(`artifact ${name} should be ${sizeBytes} bytes with ${digest}, but ${how}`);
+    return new ArtifactDamagedError(`artifact ${name} should be ${sizeBytes} bytes with digest ${digest}, but ${how}`);
   }
 }

@@ -40,7 +40,9 @@ export class ConnectedSession implements Sandbox {
     for await (const { stream, data } of running.output) {
       size += data.byteLength;
       if (size > maxOutputBytes) {
-        const error = new RangeError(`the command printed more than ${maxOutputBytes} bytes; read it with spawn()`);
+        const error = new RangeError(
+          `the command printed more than ${maxOutputBytes} bytes; use spawn() to stream larger output`,
+        );
         operation.abandon(error);
         throw Object.assign(error, output());
       }

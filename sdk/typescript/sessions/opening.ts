@@ -84,7 +84,7 @@ export async function finishOpening<T extends { close(): Promise<void> }>(
     });
   } catch (error) {
     const cause: unknown = stop.aborted ? stop.reason : error;
-    await created.cancel("its creator stopped waiting for it").catch(() => {}); // the first error is the useful one
+    await created.cancel("the client stopped waiting for the session to open").catch(() => {}); // the first error is the useful one
     throw cause;
   } finally {
     clearTimeout?.();

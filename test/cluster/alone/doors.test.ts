@@ -150,7 +150,7 @@ test("with sessions.requireCreate a read-only role cannot connect by either rout
   const withComma = clientAs({ user: "auditor", groups: ["x,editors"] });
   expect(await byApiServer(withComma)).toEqual(needsCreate);
   const { out } = await krtHere(inject("kubeconfig"), ["doctor", "-n", namespace]);
-  expect(out).toMatch(/ok +sessions: connecting requires the verb create/);
+  expect(out).toMatch(/ok +sessions: connecting to a session requires the verb create/);
 });
 
 test("the gateway may read no log, and tell no key but its own", async () => {

@@ -126,7 +126,7 @@ spec:
                       message: interpreter and command are mutually exclusive
                   properties:
                     type:
-                      description: How Runs are executed. With `Injected`, kruntimes adds its executor to your image. With `Custom`, the image implements the gRPC contract itself.
+                      description: How Runs are executed. With `Injected`, kruntimes copies its own program launcher (the executor) into your container. With `Custom`, your image must implement the executor's gRPC API.
                       type: string
                       enum:
                         - Injected
@@ -157,7 +157,7 @@ spec:
                   maximum: 1000
                   default: 1
                 isolatedPods:
-                  description: "Pods that each serve a single Run with `isolation: Pod` and are then deleted. They are in addition to `replicas`."
+                  description: "Single-use Pods for Runs that set `isolation: Pod`. These Pods do not count toward `replicas`."
                   type: object
                   x-kubernetes-validations:
                     - rule: "!has(self.warm) || !has(self.max) || self.warm <= self.max"
@@ -178,7 +178,7 @@ spec:
                   type: object
                   properties:
                     resources:
-                      description: "Logical resources that each Pod offers to Runs. Defaults to `runs: 2`."
+                      description: "Named resources that each Pod offers to Runs, such as `runs` or a number of licenses. Defaults to `runs: 2`."
                       type: object
                       maxProperties: 16
                       additionalProperties:
@@ -362,7 +362,7 @@ spec:
                           description: If true, the bucket name is sent in the URL path instead of the host name. Defaults to true if `endpoint` is set.
                           type: boolean
                         credentialsSecretName:
-                          description: Name of a Secret with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, optionally, `AWS_SESSION_TOKEN`. It is mounted only into the agent. If not set, the Pod's identity is used.
+                          description: Name of a Secret with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, optionally, `AWS_SESSION_TOKEN`. It is mounted only into the kruntimes agent container. If not set, the Pod's identity is used.
                           type: string
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           minLength: 1
@@ -398,7 +398,7 @@ spec:
                         type: string
                         maxLength: 2048
                 secrets:
-                  description: Names of the Secrets that Runs may refer to. They are mounted only into the agent.
+                  description: Names of the Secrets that Runs may refer to. They are mounted only into the kruntimes agent container.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: set
@@ -408,7 +408,7 @@ spec:
                     minLength: 1
                     maxLength: 253
                 configMaps:
-                  description: Names of the ConfigMaps that Runs may refer to. They are mounted only into the agent.
+                  description: Names of the ConfigMaps that Runs may refer to. They are mounted only into the kruntimes agent container.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: set

@@ -118,7 +118,7 @@ spec:
                       minLength: 1
                       maxLength: 253
                     uid:
-                      description: UID of the WorkflowRun. If set, the request does not apply to another WorkflowRun with the same name.
+                      description: UID of the WorkflowRun. If set, the request applies only to the WorkflowRun that has this UID.
                       type: string
                       maxLength: 64
                 action:
@@ -229,7 +229,7 @@ spec:
                   type: string
                   format: date-time
                 resultingWorkflow:
-                  description: Reserved for future use. Refers to the WorkflowRun that a Retry recreated.
+                  description: Reserved for future use. It is intended to identify a WorkflowRun that a Retry action has recreated.
                   type: object
                   required:
                     - name

@@ -149,7 +149,7 @@ spec:
                         additionalProperties:
                           x-kubernetes-preserve-unknown-fields: true
                       outputs:
-                        description: Outputs of the job, by name. Jobs that need this job can read them.
+                        description: Outputs of the job, by name. Jobs that list this job in `needs` can read them.
                         type: object
                         maxProperties: 64
                         additionalProperties:
@@ -212,7 +212,7 @@ spec:
                               pattern: ^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$
                               maxLength: 63
                             name:
-                              description: Name of the step. If `id` is not set, the identifier is derived from this name and contains no spaces.
+                              description: Name of the step. If `id` is not set, the identifier is this name without its spaces.
                               type: string
                               maxLength: 256
                             if:
@@ -270,7 +270,7 @@ spec:
                                     minLength: 1
                                     maxLength: 512
                                   path:
-                                    description: Destination path, relative to the working directory. For several artifacts, this is the directory that receives them.
+                                    description: Destination path, relative to the working directory. If you download several artifacts, this is the destination directory.
                                     type: string
                                     pattern: ^(\./)*([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+)(/([^/.\x00][^/\x00]*|\.[^/.\x00][^/\x00]*|\.\.[^/\x00]+))*$
                                     minLength: 1
@@ -359,7 +359,7 @@ spec:
                         type: string
                         maxLength: 256
                       container:
-                        description: Container image, as a string or as `{image, env}`. The job runs on the Runtime that is named after the image.
+                        description: Container image, as a string or as `{image, env}`. The job runs on the Runtime whose name is derived from the image name.
                         x-kubernetes-preserve-unknown-fields: true
                       services:
                         description: Service containers that run for the duration of the job, each as `{image, env, ports, options}`.
@@ -475,15 +475,15 @@ spec:
                       - since
                     properties:
                       cron:
-                        description: The cron line of the entry.
+                        description: Cron expression of the schedule entry.
                         type: string
                         maxLength: 256
                       hash:
-                        description: Hash of the whole entry, which changes when you edit the entry.
+                        description: Hash of the schedule entry, which is used to detect edits.
                         type: string
                         maxLength: 64
                       since:
-                        description: When the entry was added or last edited. Only later times start a run.
+                        description: Time at which the schedule entry was added or last edited. Scheduled times before this time do not start a run.
                         type: string
                         format: date-time
                 conditions:

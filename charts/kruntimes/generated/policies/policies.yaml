@@ -29,7 +29,7 @@ spec:
       messageExpression: request.userInfo.username + ' (as ' + variables.writer + ') may not move this ' + 'Run from ' + oldObject.status.phase + ' to ' + object.status.phase + '; see docs/statecharts/run.md'
       reason: Forbidden
     - expression: variables.writer != 'agent' || (has(oldObject.status.assignedPod) && has(oldObject.status.assignedPodUID) && has(request.userInfo.extra) && 'authentication.kubernetes.io/pod-name' in request.userInfo.extra && 'authentication.kubernetes.io/pod-uid' in request.userInfo.extra && request.userInfo.extra['authentication.kubernetes.io/pod-name'] == [oldObject.status.assignedPod] && request.userInfo.extra['authentication.kubernetes.io/pod-uid'] == [oldObject.status.assignedPodUID]) || variables.override
-      messageExpression: "'only the agent of the assigned Pod may write the status of a Run, using the token of that Pod; this Run is assigned to ' + (has(oldObject.status.assignedPod) ? 'Pod ' + oldObject.status.assignedPod : 'no Pod')"
+      messageExpression: "'an agent may only write the status of Runs that are assigned to its own Pod, and must use the token of that Pod; this Run is assigned to ' + (has(oldObject.status.assignedPod) ? 'Pod ' + oldObject.status.assignedPod : 'no Pod')"
       reason: Forbidden
     - expression: variables.writer != 'agent' || ((!has(object.status.assignedPod) || (has(oldObject.status.assignedPod) && object.status.assignedPod == oldObject.status.assignedPod)) && (!has(object.status.assignedPodUID) || (has(oldObject.status.assignedPodUID) && object.status.assignedPodUID == oldObject.status.assignedPodUID)) && (!has(object.status.assignmentEpoch) || (has(oldObject.status.assignmentEpoch) && object.status.assignmentEpoch == oldObject.status.assignmentEpoch))) || variables.override
       messageExpression: "'an agent may clear the assignment of a Run, but may not change it'"
@@ -261,7 +261,7 @@ kind: ValidatingAdmissionPolicy
 metadata:
   name: KRUNTIMES_NAME-workflowruns-children
   annotations:
-    kruntimes.io/description: Only the controller can create objects that a WorkflowRun controls.
+    kruntimes.io/description: Only the kruntimes controller can create objects whose controller owner is a WorkflowRun.
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -534,7 +534,7 @@ spec:
       expression: authorizer.group('admissionregistration.k8s.io').resource('validatingadmissionpolicies').check('patch').allowed()
   validations:
     - expression: "request.userInfo.username == 'system:serviceaccount:KRUNTIMES_RELEASE_NAMESPACE:KRUNTIMES_NAME-gateway' || (request.operation == 'UPDATE' && (has(object.data) ? object.data : {}) == (has(oldObject.data) ? oldObject.data : {})) || variables.isPolicyAdmin"
-      messageExpression: request.userInfo.username + ' may not set the address or the CA of the gateway, because clients send their tokens there; change the chart values gateway.url and gateway.tls instead'
+      messageExpression: request.userInfo.username + ' may not set the address or the CA of the gateway, because clients send their tokens to that address; change the chart values gateway.url and gateway.tls instead'
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -1,4 +1,4 @@
-"""The decisions of `open_session` while a new session waits for a Pod, without any input or output."""
+"""Decides what `open_session` does while a new session waits for a Pod. This module performs no I/O."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ class Opening:
             raise ValueError(f"open_timeout is {timeout}; use a positive number, or None to wait without a limit")
         self.key = uuid.uuid4().hex
         self.name = "session-" + hashlib.sha256(self.key.encode()).hexdigest()[:20]
-        """The gateway derives it from the key, so it is known even if the first request is interrupted."""
+        """The gateway derives the session's name from the idempotency key, so the name is known even if the first request is interrupted."""
         self._timeout = timeout
         self._deadline = math.inf if timeout is None else monotonic() + timeout
         self._on_waiting = on_waiting
@@ -33,7 +33,7 @@ class Opening:
         self._was_seen = False
 
     def next_wait(self) -> str:
-        """A poll does not end when a reason appears, so polls are short until one is known."""
+        """Polls are short until the reason for waiting is known, because the gateway does not end a poll when that reason appears."""
         seconds = min(1 if self._reason is None else 10, self._deadline - monotonic())
         return f"{max(1, math.ceil(seconds * 1000))}ms"
 
@@ -54,5 +54,5 @@ class Opening:
         return False
 
     def may_exist_after(self, error: BaseException) -> bool:
-        """Only a rejection of the first request proves that nothing was created."""
+        """The session may exist unless the gateway rejected the first request."""
         return self._was_seen or not (isinstance(error, StatusError) and error.code < 500)
