@@ -79,7 +79,7 @@ const actions: readonly BlockTest[] = [
   },
 ];
 
-const githubWorkflow = { on: "push", jobs: { test: { "runs-on": "bash", steps: [{ run: "echo tested" }] } } };
+const githubWorkflow = { on: "push", jobs: { test: { "runs-on": "ubuntu-latest", steps: [{ run: "echo tested" }] } } };
 const githubProject = `mkdir -p project/.github/workflows; cd project
 ${save(".github/workflows/ci.yml", stringify(githubWorkflow))}git init -q; git add .; git commit -qm "Add CI"
 `;
@@ -101,7 +101,7 @@ const workflows: readonly BlockTest[] = [
   {
     page: "docs/github-actions.md",
     contains: "krt local run .github",
-    script: (block) => githubProject + block,
+    script: (block) => apply({ ...bashRuntime, metadata: { name: "ubuntu-latest" } }) + githubProject + block,
     output: "...tested\n...Succeeded...",
   },
   {
