@@ -159,7 +159,16 @@ const workflow: KindEntry = {
   columns: [
     text("Valid", condition("Valid"), "Whether the Workflow is valid."),
     count("Jobs", ".status.jobs", "Number of jobs."),
+    text("Schedule", ".status.schedule", "Entries of `on.schedule`."),
+    // kubectl prints a date column as an age, which is invalid for a time in the future.
+    text("Next", ".status.nextScheduleTime", "Next scheduled time."),
     age,
+    wide({
+      name: "Last schedule",
+      type: "date",
+      jsonPath: ".status.lastScheduleTime",
+      description: "Time since the last scheduled run.",
+    }),
   ],
   selectable: [],
   conditions: { Valid: "The job graph, references and expressions are valid." },

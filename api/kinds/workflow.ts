@@ -75,6 +75,15 @@ export const WorkflowStatus = Type.Object(
     observedGeneration: ObservedGeneration(),
     jobs: Type.Optional(Type.Integer({ description: "Number of jobs.", minimum: 0 })),
     lastScheduleTime: Type.Optional(Time("Most recent time in `on.schedule` for which a run was started.")),
+    nextScheduleTime: Type.Optional(
+      Time("Next time in `on.schedule`. Absent if the Workflow is invalid or all of its entries are suspended."),
+    ),
+    schedule: Type.Optional(
+      Type.String({
+        description: "Summary of `on.schedule` for display: the cron line, time zone and suspension of each entry.",
+        maxLength: 1024,
+      }),
+    ),
     schedules: Type.Optional(
       AtomicList(ObservedSchedule, {
         description: "The entries of `on.schedule` that the controller has observed.",

@@ -1,5 +1,6 @@
 import { findCondition } from "#api/conditions.ts";
-import type { Workflow } from "#api/kinds/workflow.ts";
+import { jsonEqual } from "#api/json.ts";
+import type { Workflow, WorkflowStatus } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
@@ -15,16 +16,19 @@ import { isAlreadyExists } from "#kube/transport.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { nextTime } from "#workflows/schedule.ts";
 import { decide } from "./decide.ts";
+import { scheduleStatus } from "./status.ts";
 
 /** Timers do not follow the time of day when that is set, or a machine sleeps. */
 const longestWaitMs = 600_000;
 
-/** Starts the runs of Workflows with `on.schedule`. */
+/** Starts the runs of Workflows with `on.schedule`, and reports the next scheduled time. */
 export function createWorkflowSchedule(deps: ControllerDeps, informers: Informers): Controller {
   const { client, clock, recorder } = deps;
   const controller = createController({ name: "workflow-schedule", reconcile, ...deps });
   informers.workflows.onChange((_, next) => {
-    if (next !== undefined && plainTriggers(next.spec).schedule.length > 0) controller.enqueue(keyOf(next));
+    if (next === undefined) return;
+    if (plainTriggers(next.spec).schedule.length > 0 || next.status?.schedule !== undefined)
+      controller.enqueue(keyOf(next));
   });
   informers.workflowRuns.onChange((old, next) => {
     if (old?.metadata.labels?.[labels.schedule] === undefined || old.status?.phase === next?.status?.phase) return;
@@ -33,7 +37,10 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
 
   async function reconcile(key: string): Promise<Outcome> {
     const workflow = informers.workflows.get(key);
-    if (workflow === undefined || !isInForce(workflow)) return done;
+    if (workflow === undefined) return done;
+    const valid = validityOf(workflow);
+    if (valid === "False") await report(workflow, {});
+    if (valid !== "True") return done;
     const { schedule } = plainTriggers(workflow.spec);
     const now = clock.now();
     let last = 0;
@@ -46,15 +53,21 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
       await create(workflow, start.run);
       last = Math.max(last, start.time);
     }
-    if (last > 0) {
-      const status = { ...workflow.status, lastScheduleTime: timestamp(last) };
-      informers.workflows.noteWrite(
-        await client.of(workflows).update({ ...workflow, status }, "status"),
-        workflow.metadata.resourceVersion,
-      );
-    }
+    await report(workflow, {
+      ...scheduleStatus(workflow.spec, now),
+      ...(last > 0 && { lastScheduleTime: timestamp(last) }),
+    });
     const waits = schedule.flatMap((entry) => nextTime(entry, now) ?? []).map((time) => time - clock.now());
     return waits.length === 0 ? done : after(Math.min(longestWaitMs, ...waits), "the next scheduled time");
+  }
+
+  /** Replaces the schedule fields of the status, and writes the status if it has changed. */
+  async function report(workflow: Workflow, fields: WorkflowStatus): Promise<void> {
+    const { schedule: _schedule, nextScheduleTime: _next, ...rest } = workflow.status ?? {};
+    const status = { ...rest, ...fields };
+    if (jsonEqual(status, workflow.status)) return;
+    const written = await client.of(workflows).update({ ...workflow, status }, "status");
+    informers.workflows.noteWrite(written, workflow.metadata.resourceVersion);
   }
 
   async function create(workflow: Workflow, run: New<WorkflowRun>): Promise<void> {
@@ -71,12 +84,9 @@ export function createWorkflowSchedule(deps: ControllerDeps, informers: Informer
   return controller;
 }
 
-/** It is known to compile as it is now; the condition says what is wrong with the others. */
-function isInForce({ metadata, status }: Workflow): boolean {
+/** Returns the status of the Valid condition. Undefined if the current spec has not been checked, or the Workflow is being deleted. */
+function validityOf({ metadata, status }: Workflow): string | undefined {
   const valid = findCondition(status?.conditions, "Valid");
-  return (
-    metadata.deletionTimestamp === undefined &&
-    valid?.status === "True" &&
-    valid.observedGeneration === metadata.generation
-  );
+  const isCurrent = metadata.deletionTimestamp === undefined && valid?.observedGeneration === metadata.generation;
+  return isCurrent ? valid?.status : undefined;
 }

@@ -33,10 +33,23 @@ spec:
           type: integer
           jsonPath: .status.jobs
           description: Number of jobs.
+        - name: Schedule
+          type: string
+          jsonPath: .status.schedule
+          description: Entries of `on.schedule`.
+        - name: Next
+          type: string
+          jsonPath: .status.nextScheduleTime
+          description: Next scheduled time.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
           description: Time since the object was created.
+        - name: Last schedule
+          type: date
+          jsonPath: .status.lastScheduleTime
+          description: Time since the last scheduled run.
+          priority: 1
       subresources:
         status: {}
       schema:
@@ -462,6 +475,14 @@ spec:
                   description: Most recent time in `on.schedule` for which a run was started.
                   type: string
                   format: date-time
+                nextScheduleTime:
+                  description: Next time in `on.schedule`. Absent if the Workflow is invalid or all of its entries are suspended.
+                  type: string
+                  format: date-time
+                schedule:
+                  description: "Summary of `on.schedule` for display: the cron line, time zone and suspension of each entry."
+                  type: string
+                  maxLength: 1024
                 schedules:
                   description: The entries of `on.schedule` that the controller has observed.
                   type: array
