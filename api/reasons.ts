@@ -231,7 +231,7 @@ const action = {
   NothingToStop: ["No active gate matches the selector.", "Correct the selector, or omit it."],
   NothingToRetry: [
     "There are no jobs to retry.",
-    "To rerun a job that succeeded, use krt workflow retry NAME --restart-successful --node-field-selector job=JOB.",
+    "To rerun a job that succeeded, use krt workflow retry NAME --job JOB.",
   ],
   InvalidNodeFieldSelector: [
     "The selector is malformed or uses an unknown field.",

@@ -1,3 +1,4 @@
+import { InvalidArgumentError } from "commander";
 import { causeIn } from "#api/causes.ts";
 import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -6,6 +7,7 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { listAll } from "#kube/client.ts";
 import { printable } from "#sdk/text.ts";
 import { ActionError, performAction } from "#sdk/workflows/action-request.ts";
+import { rerunParameters } from "#sdk/workflows/rerun.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { clusterError, nameAdvice } from "../cluster/errors.ts";
 import { forEachName } from "../cluster/for-each-name.ts";
@@ -24,6 +26,8 @@ interface Flags extends ClusterFlags {
   readonly setOutput?: Readonly<Record<string, string>>;
   readonly message?: string;
   readonly restartSuccessful?: true;
+  readonly job?: string;
+  readonly allJobs?: true;
   readonly set?: Readonly<Record<string, string>>;
   readonly timeout?: number;
   readonly wait: boolean;
@@ -90,16 +94,14 @@ const verbs: readonly Verb[] = [
     action: "Retry",
     summary: "retry finished WorkflowRuns",
     description:
-      "Retries WorkflowRuns. Reruns the jobs that failed, were stopped or never ran, and the jobs that depend on them. With --set, jobs that use the changed inputs also run again. Use --node-field-selector to retry only some of these jobs.",
+      "Retries WorkflowRuns. Reruns the jobs that failed, were stopped or never ran, and the jobs that depend on them. With --set, jobs that use the changed inputs also run again. Use --node-field-selector to retry only some of these jobs. Use --job or --all-jobs to rerun jobs even if they succeeded.",
     options: ["nodes", "retry"],
     appliesTo: ({ status }) => status?.phase === "Failed",
     examples: [
       ["Retry the failed jobs", "workflow retry ci-x7k2p"],
       ["Retry with a different input value", "workflow retry ci-x7k2p --set region=south"],
-      [
-        "Rerun a successful job and all jobs that depend on it",
-        "workflow retry ci-x7k2p --restart-successful --node-field-selector job=build",
-      ],
+      ["Rerun one job and the jobs that depend on it, even if it succeeded", "workflow retry ci-x7k2p --job build"],
+      ["Rerun all jobs with the same inputs", "workflow retry ci-x7k2p --all-jobs"],
     ],
   },
 ];
@@ -138,6 +140,12 @@ export const addWorkflowActions: AddCommand = (parent, env, end) => {
       command.option("--set-output <name=value>", "set an output of the selected gates (repeatable)", pairs);
     }
     if (verb.options.includes("retry")) {
+      command.option(
+        "--job <id>",
+        "rerun this job or matrix instance and the jobs that depend on it, e.g. test.2",
+        oneJob,
+      );
+      command.option("--all-jobs", "rerun all jobs, including those that succeeded");
       command.option("--restart-successful", "also rerun the selected jobs that succeeded");
       command.option("--set <name=value>", "change the value of an input (repeatable)", pairs);
     }
@@ -243,7 +251,15 @@ function parametersOf(action: WorkflowActionVerb, flags: Flags): Partial<Workflo
   if (action === "Stop" && (nodeFieldSelector !== undefined || message !== undefined)) {
     return { stop: { ...nodes, ...(message !== undefined && { message }) } };
   }
-  const { restartSuccessful, set: inputs } = flags;
+  const { restartSuccessful, set: inputs, job, allJobs } = flags;
+  if (job !== undefined || allJobs) {
+    if ([job, allJobs, nodeFieldSelector].filter((flag) => flag !== undefined).length > 1) {
+      throw new CliError("--job, --all-jobs and --node-field-selector cannot be combined", {
+        advice: "Specify only one of them.",
+      });
+    }
+    return { retry: { ...rerunParameters(job), ...(inputs && { inputs }) } };
+  }
   if (restartSuccessful && nodeFieldSelector === undefined) {
     throw new CliError("--restart-successful requires --node-field-selector", {
       advice: "Select the jobs to run again.",
@@ -253,6 +269,13 @@ function parametersOf(action: WorkflowActionVerb, flags: Flags): Partial<Workflo
     return { retry: { ...nodes, ...(restartSuccessful && { restartSuccessful }), ...(inputs && { inputs }) } };
   }
   return undefined;
+}
+
+/** Parses --job. By default, Commander would keep only the last value of a repeated option. */
+function oneJob(id: string, previous: string | undefined): string {
+  if (previous !== undefined) throw new InvalidArgumentError("Specify --job only once.");
+  if (id.trim() === "") throw new InvalidArgumentError("Specify the ID of a job.");
+  return id;
 }
 
 /** Reports a rejection by admission with exit code 1, because code 2 means that the command line is invalid. */

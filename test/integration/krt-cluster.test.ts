@@ -468,7 +468,7 @@ test("what happens in Workflows that jobs use, and in Actions, is followed, draw
   expect(lines((await krt("logs", "wfr/nested")).out)).toEqual(outputs);
   expect(lines((await krt("logs", "-f", "wfr/nested")).out)).toEqual(outputs);
   expect((await krt("workflow", "retry", "nested")).err).toMatch(
-    /\n {5}To rerun a job that succeeded, use krt workflow retry nested --restart-successful --node-field-selector job=JOB\.\n$/,
+    /\n {5}To rerun a job that succeeded, use krt workflow retry nested --job JOB\.\n$/,
   );
 });
 

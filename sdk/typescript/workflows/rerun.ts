@@ -1,0 +1,13 @@
+import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
+
+/**
+ * Returns the parameters of a Retry that reruns a job and the jobs that depend on it, even if the job succeeded.
+ *
+ * @param job a key of `status.jobs`: a job such as `test`, or a matrix instance such as `test.2`. Omit it to rerun all jobs.
+ */
+export function rerunParameters(job?: string): NonNullable<WorkflowActionSpec["retry"]> {
+  if (job === undefined) return { nodeFieldSelector: "type=Job", restartSuccessful: true };
+  // A job ID cannot contain a dot. The field `job` also matches every instance of a matrix.
+  const field = job.includes(".") ? "name" : "job";
+  return { nodeFieldSelector: `${field}=${job.replace(/[\\,=]/g, "\\$&")}`, restartSuccessful: true };
+}
