@@ -1,6 +1,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import type { Resource } from "../meta.ts";
 import { Conditions, Enum, immutable, LabelName, ObservedGeneration, Time } from "../schema.ts";
+import { HistoryFields } from "./history.ts";
 
 export const workspacePhases = ["Pending", "Bound", "Lost", "Released"] as const;
 
@@ -67,6 +68,7 @@ export const PersistentWorkspaceStatus = Type.Object(
     activeRuns: Type.Optional(
       Type.Integer({ description: "Number of unfinished Runs that refer to the workspace.", minimum: 0 }),
     ),
+    ...HistoryFields(),
     conditions: Type.Optional(Conditions()),
   },
   {

@@ -20,6 +20,7 @@ import {
   WorkingPath,
 } from "../schema.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
+import { HistoryFields } from "./history.ts";
 import { Mode, Source } from "./run-program.ts";
 
 export type RunPhase = (typeof runPhases)[number];
@@ -398,6 +399,7 @@ export const RunStatus = Type.Object(
       AtomicList(ArtifactRef, { description: "Artifacts that the Run stored.", maxItems: 32 }),
     ),
     endpoint: Type.Optional(RunEndpoint),
+    ...HistoryFields(),
     conditions: Type.Optional(Conditions()),
   },
   { description: "Observed state of the Run.", default: { phase: "Pending" } },

@@ -16,6 +16,7 @@ import {
 } from "../schema.ts";
 import { jobPhases, stepPhases, workflowRunPhases } from "../workflow-phases.ts";
 import { ArtifactRef } from "./artifact-ref.ts";
+import { HistoryFields } from "./history.ts";
 import { Jobs } from "./job.ts";
 
 export type { JobPhase, StepPhase, WorkflowRunPhase } from "../workflow-phases.ts";
@@ -325,6 +326,7 @@ export const WorkflowRunStatus = Type.Object(
     ),
     outputs: Values("Outputs of the Workflow."),
     jobs: Type.Optional(MapOf(JobStatus, { description: "Status of each job, by ID.", maxProperties: 320 })),
+    ...HistoryFields(),
     conditions: Type.Optional(Conditions()),
   },
   { description: "Observed state of the WorkflowRun.", default: { phase: "Pending" } },

@@ -1,10 +1,12 @@
 import { formatDuration } from "#api/duration.ts";
+import { timelineOf } from "#api/history/timeline.ts";
 import type { Condition, KubeObject } from "#api/meta.ts";
 import { type Reason, reasons } from "#api/reasons.ts";
 import { parseTime } from "#api/time.ts";
 import { lifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
-import { nextMoves, passedStates } from "#machines/lib/reach.ts";
+import { nextMoves } from "#machines/lib/reach.ts";
+import { historyLines, pathLine } from "./history.ts";
 
 /** The status fields that the kruntimes kinds have in common. */
 export interface Explained extends KubeObject {
@@ -60,16 +62,20 @@ export function statusLines(kind: string, { metadata, status = {} }: Explained, 
   ];
 }
 
-/** Describes the states that the object has passed through and its possible next transitions. Empty if the kind has no statechart. */
-export function statechartLines(kind: string, { status }: Explained): string[] {
+/** Describes the history of the object and its possible next transitions. Empty if the kind has no statechart. */
+export function statechartLines(kind: string, object: Explained): string[] {
   const chart = lifecycles.find(({ persistence }) => persistence?.kind === kind && persistence.path === "");
-  if (chart?.persistence === undefined) return [];
+  const timeline = timelineOf(kind, object);
+  if (chart?.persistence === undefined || timeline === undefined) return [];
   const model = describe(chart.machine);
-  const state = String(chart.persistence.restore(status).value);
+  const state = String(chart.persistence.restore(object.status).value);
   const moves = nextMoves(model, state);
   return [
-    `Statechart ${model.name}: ${[...passedStates(model, state, status?.reason), `[${state}]`].join(" -> ")}`,
+    ...historyLines(timeline),
+    "",
+    `Statechart ${model.name}: ${pathLine(timeline)}`,
     `  ${model.states.find(({ name }) => name === state)?.description}`,
+    `  Diagram: docs/statecharts/${model.name}.md`,
     moves.length === 0 ? "This is a final state." : "Possible next transitions:",
     ...moves.map(
       ({ event, to, writers, description }) => `  ${event} -> ${to}, by the ${writers.join(" or ")}: ${description}`,

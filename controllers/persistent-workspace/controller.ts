@@ -14,6 +14,7 @@ import { drive } from "#kube/drive.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
+import { withHistory } from "#machines/history.ts";
 import { settle } from "#machines/lib/settle.ts";
 import {
   type PersistentWorkspaceEffect,
@@ -143,9 +144,10 @@ export function createPersistentWorkspace(deps: ControllerDeps, informers: Infor
       snapshot: restorePersistentWorkspace(seen.workspace.status),
       observe: (snapshot) => observe(seen, persistentWorkspaceStatus(snapshot), now),
     });
+    const status = persistentWorkspaceStatus(settled.snapshot);
     return {
       changed: settled.changed,
-      status: persistentWorkspaceStatus(settled.snapshot),
+      status: withHistory("PersistentWorkspace", seen.workspace, status, settled.taken, now),
       effects: settled.effects,
     };
   }

@@ -12,6 +12,7 @@ import { type Controller, createController } from "#kube/controller.ts";
 import { drive } from "#kube/drive.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
+import { withHistory } from "#machines/history.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreRun, runMachine, runStatus } from "#machines/run.ts";
 import { nextDeadline, observe, type Seen } from "./observe.ts";
@@ -71,7 +72,8 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
             snapshot: restoreRun(seen.run.status),
             observe: (snapshot) => observe(seen, runStatus(snapshot), now),
           });
-          return { changed: settled.changed, status: runStatus(settled.snapshot), effects: [] };
+          const status = withHistory("Run", seen.run, runStatus(settled.snapshot), settled.taken, now);
+          return { changed: settled.changed, status, effects: [] };
         },
         persist: async ({ run }, status) => {
           const written = await runClient.update(withStatus(run, status), "status");

@@ -6,6 +6,7 @@ import { diffMergePatch } from "#kube/json.ts";
 import { type Clock, type Logger, sleep } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { isConflict, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
+import { withHistory } from "#machines/history.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { restoreRun, runMachine, runStatus } from "#machines/run.ts";
 import type { Task, WriteResult } from "./engine.ts";
@@ -100,12 +101,12 @@ export const isTrouble = (error: StatusError | TransportError): boolean =>
 
 /** The status that the decision leads to, or undefined when it no longer fits. */
 function nextStatus(run: Run, { intent }: Task, now: number): RunStatus | undefined {
-  const { snapshot, changed } = settle({
+  const { snapshot, changed, taken } = settle({
     machine: runMachine,
     snapshot: restoreRun(run.status),
     observe: (seen) => observe({ ...run, status: runStatus(seen) }, intent, now),
   });
-  return changed ? runStatus(snapshot) : undefined;
+  return changed ? withHistory("Run", run, runStatus(snapshot), taken, now) : undefined;
 }
 
 /** Nobody knows whether the write took effect: only the object itself can tell, so it is read until it does. */

@@ -3,6 +3,7 @@ import type { AppliedAction, JobStatus, StepStatus, WorkflowRunStatus } from "#a
 import { clip } from "#api/text.ts";
 import { finish, type Work } from "#api/work.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { withHistory } from "#machines/history.ts";
 import { cancelReasons } from "#machines/job-status.ts";
 import { settling, step } from "#machines/lib/settle.ts";
 import {
@@ -58,7 +59,7 @@ export function* advancing(seen: Seen, now: number): Work<Advanced> {
   const informed = observeSpec(seen, tidied, now);
   const plan = seen.source.kind === "plan" && seen.source.compiled.ok ? seen.source.compiled.plan : undefined;
   const budget = new Budget(seen.run.status);
-  const drained = drain(informed, pending, {
+  const drained = drain(informed.snapshot, pending, {
     run: seen.run,
     ...(plan !== undefined && { plan }),
     isGraphUnavailable: seen.source.kind === "unavailable",
@@ -71,7 +72,7 @@ export function* advancing(seen: Seen, now: number): Work<Advanced> {
     reserveBytes: (bytes) => budget.take(bytes),
     now,
   });
-  const isReopened = informed.hasTag("terminal") && !drained.snapshot.hasTag("terminal");
+  const isReopened = informed.snapshot.hasTag("terminal") && !drained.snapshot.hasTag("terminal");
   const settled = yield* settling({
     machine: workflowRunMachine,
     snapshot: drained.snapshot,
@@ -93,7 +94,8 @@ export function* advancing(seen: Seen, now: number): Work<Advanced> {
     settled.snapshot !== before && answers.length > 0
       ? step(workflowRunMachine, settled.snapshot, { type: "RECORD_ACTIONS", records: answers }).snapshot
       : settled.snapshot;
-  const status = workflowRunStatus(recorded);
+  const taken = [...informed.taken, ...drained.taken, ...settled.taken];
+  const status = withHistory("WorkflowRun", seen.run, workflowRunStatus(recorded), taken, now);
   const due = [...effects.values()].filter((effect) => isDue(effect, status));
   due.sort((a, b) => order.indexOf(a.type) - order.indexOf(b.type));
   return { status, changed: recorded !== before, effects: due, answers, applied };

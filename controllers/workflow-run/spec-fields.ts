@@ -1,5 +1,5 @@
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { step } from "#machines/lib/settle.ts";
+import { step, type TakenTransition } from "#machines/lib/settle.ts";
 import { type WorkflowRunEvent, type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run.ts";
 import { withOutputs } from "./observe-run.ts";
 import type { Seen } from "./seen.ts";
@@ -10,11 +10,19 @@ const severity = { Stop: 1, Terminate: 2 } as const;
  * The run as its spec wants it. `spec.suspend` means to start suspended. That it, and `spec.shutdown`, can be changed later is the
  * deprecated way to do what WorkflowActions do; a setting of the controller makes such changes mean nothing.
  */
-export function observeSpec(seen: Seen, snapshot: WorkflowRunSnapshot, now: number): WorkflowRunSnapshot {
-  return specEvents(seen, snapshot, now).reduce(
-    (current, event) => step(workflowRunMachine, current, withOutputs(event, seen, current.context.status)).snapshot,
-    snapshot,
-  );
+export function observeSpec(
+  seen: Seen,
+  before: WorkflowRunSnapshot,
+  now: number,
+): { snapshot: WorkflowRunSnapshot; taken: TakenTransition[] } {
+  let snapshot = before;
+  const taken: TakenTransition[] = [];
+  for (const event of specEvents(seen, before, now)) {
+    const next = step(workflowRunMachine, snapshot, withOutputs(event, seen, snapshot.context.status));
+    snapshot = next.snapshot;
+    taken.push(...next.taken);
+  }
+  return { snapshot, taken };
 }
 
 function specEvents(

@@ -45,7 +45,7 @@ test("settle continues until the observer has no event, and collects the effects
 
 test("an observer that is content changes nothing", () => {
   const settled = settle({ machine: counter, snapshot: start, observe: () => undefined });
-  expect(settled).toEqual({ snapshot: start, effects: [], changed: false });
+  expect(settled).toEqual({ snapshot: start, effects: [], changed: false, taken: [] });
   expect(settled.snapshot).toBe(start);
 });
 
@@ -56,12 +56,17 @@ test("an event that a guard rejects ends the pass with the same reference", () =
 });
 
 test("an event without a transition changes nothing", () => {
-  expect(step(counter, start, { type: "NOTHING" })).toEqual({ snapshot: start, effects: [], changed: false });
+  expect(step(counter, start, { type: "NOTHING" })).toEqual({
+    snapshot: start,
+    effects: [],
+    changed: false,
+    taken: [],
+  });
 });
 
 test("an event that only asks for something is asked once, and the status is not written", () => {
   const settled = settle({ machine: counter, snapshot: start, observe: () => ask });
-  expect(settled).toEqual({ snapshot: start, effects: [{ type: "asked" }], changed: false });
+  expect(settled).toEqual({ snapshot: start, effects: [{ type: "asked" }], changed: false, taken: [] });
 });
 
 test("an observer that never ends is reported with its events", () => {

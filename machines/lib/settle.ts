@@ -1,6 +1,16 @@
 import type { AnyStateMachine, EmittedFrom, EventFromLogic, SnapshotFrom } from "xstate";
 import { finish, type Work } from "#api/work.ts";
+import type { TransitionMeta, Writer } from "./meta.ts";
 import { scopeOf } from "./scope.ts";
+
+/** A change from one state to another that an event caused. */
+export interface TakenTransition {
+  readonly from: string;
+  readonly to: string;
+  readonly event: string;
+  /** Absent if the statechart allows several writers to make the transition. */
+  readonly writer?: Writer;
+}
 
 /** A machine after one or more events, with the effects to execute once its status is stored. */
 export interface Settled<M extends AnyStateMachine> {
@@ -9,6 +19,8 @@ export interface Settled<M extends AnyStateMachine> {
   readonly effects: readonly EmittedFrom<M>[];
   /** Whether the status differs from the restored status. If `false`, no write is needed. */
   readonly changed: boolean;
+  /** The changes of state, in order. Events that only update the context are not listed. */
+  readonly taken: readonly TakenTransition[];
 }
 
 /**
@@ -43,7 +55,20 @@ export function step<M extends AnyStateMachine>(
       if (type === "xstate.emit") effects.push((params as { event: EmittedFrom<M> }).event);
     },
   }) as SnapshotFrom<M>;
-  return { snapshot: next, effects, changed: next !== snapshot };
+  const taken = transitionBetween(machine, snapshot, next, (event as { readonly type: string }).type);
+  return { snapshot: next, effects, changed: next !== snapshot, taken };
+}
+
+function transitionBetween(
+  machine: AnyStateMachine,
+  { value: from }: { readonly value: unknown },
+  { value: to }: { readonly value: unknown },
+  event: string,
+): TakenTransition[] {
+  if (from === to || typeof from !== "string" || typeof to !== "string") return [];
+  const branches = machine.states[from]?.transitions.get(event);
+  const meta: TransitionMeta | undefined = branches?.find(({ target }) => target?.[0]?.key === to)?.meta;
+  return [{ from, to, event, ...(typeof meta?.writer === "string" && { writer: meta.writer }) }];
 }
 
 /**
@@ -79,6 +104,7 @@ export function* settling<M extends AnyStateMachine>(options: {
   let snapshot = options.snapshot;
   const effects: EmittedFrom<M>[] = [];
   const events: string[] = [];
+  const taken: TakenTransition[] = [];
   for (;;) {
     const event = yield* observe(snapshot);
     if (event === undefined) break;
@@ -87,8 +113,9 @@ export function* settling<M extends AnyStateMachine>(options: {
     events.push(type);
     const next = step(machine, snapshot, event);
     effects.push(...next.effects);
+    taken.push(...next.taken);
     snapshot = next.snapshot;
     if (!next.changed) break;
   }
-  return { snapshot, effects, changed: snapshot !== options.snapshot };
+  return { snapshot, effects, changed: snapshot !== options.snapshot, taken };
 }

@@ -3,6 +3,7 @@ import {
   ageOfExecutorIgnored,
   type Defect,
   exitCodesIgnored,
+  historyIsLost,
   noCapacityFilter,
   recordsAreLost,
   recoveryIsLost,
@@ -51,6 +52,11 @@ const defects: Record<string, Planted> = {
   "a controller that does not record what it was asked for": {
     defect: recordsAreLost,
     rule: "what only an action can do was done by one",
+    world: 1,
+  },
+  "a controller that does not store the history": {
+    defect: historyIsLost,
+    rule: "the history equals what happened",
     world: 1,
   },
 };

@@ -79,19 +79,10 @@ export const recoveryIsLost: Defect = {
 };
 
 /** Controllers that apply actions and do not write down that they did. */
-export const recordsAreLost: Defect = {
-  controllers: (transport) => ({
-    ...transport,
-    request: <T>(request: ApiRequest) => {
-      if (request.method !== "PUT" || !/\/workflowruns\/[^/]+\/status$/.test(request.path)) {
-        return transport.request<T>(request);
-      }
-      const body = request.body as WorkflowRun;
-      const { appliedActions: _, ...status } = body.status ?? { phase: "Pending" as const };
-      return transport.request<T>({ ...request, body: { ...body, status } });
-    },
-  }),
-};
+export const recordsAreLost: Defect = { controllers: withoutStatusField("appliedActions") };
+
+/** Controllers that change the phase of a WorkflowRun without storing its history. */
+export const historyIsLost: Defect = { controllers: withoutStatusField("history") };
 
 /** Agents to whose sweep every Run is gone. */
 export const runsUnseenBySweep: Defect = {
@@ -103,3 +94,18 @@ export const runsUnseenBySweep: Defect = {
         : transport.request<T>(request),
   }),
 };
+
+/** Removes a field from every status that is written to a WorkflowRun. */
+function withoutStatusField(field: "appliedActions" | "history"): (transport: Transport) => Transport {
+  return (transport) => ({
+    ...transport,
+    request: <T>(request: ApiRequest) => {
+      if (request.method !== "PUT" || !/\/workflowruns\/[^/]+\/status$/.test(request.path)) {
+        return transport.request<T>(request);
+      }
+      const body = request.body as WorkflowRun;
+      const { [field]: _, ...status } = body.status ?? { phase: "Pending" as const };
+      return transport.request<T>({ ...request, body: { ...body, status } });
+    },
+  });
+}

@@ -1,3 +1,4 @@
+import type { KubeObject, ObjectMeta } from "#api/meta.ts";
 import type { ApiServer, FaultRequest, WatchEventFault, WatchInfo } from "#apiserver/index.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { type Clock, sleep } from "#kube/ports.ts";
@@ -23,6 +24,7 @@ export class Network {
   /** Who has sent the writes that the API server commits late, by the name of the object and that time. */
   readonly #late = new Map<string, string>();
   readonly #dead = new Set<string>();
+  readonly #statusWrites = new Set<string>();
   /** What processes of each kind have asked of the API server, as rights: `controllers patch runs.kruntimes.io/status`. */
   readonly asked = new Set<string>();
 
@@ -55,6 +57,11 @@ export class Network {
     return this.#dead.has(this.#late.get(`${name} ${this.#clock.monotonic()}`) ?? "");
   }
 
+  /** Whether a process of this kind has sent a status write that is based on this version of the object. */
+  hasSentStatus(kind: string, metadata: ObjectMeta): boolean {
+    return this.#statusWrites.has(writeKey(kind, metadata));
+  }
+
   /** All lines work again. */
   restore(): void {
     this.#cuts.clear();
@@ -70,6 +77,9 @@ export class Network {
     return {
       request: <T>(request: ApiRequest) =>
         life.call(`api.${request.method}`, async () => {
+          if (request.method !== "GET" && request.path.endsWith("/status")) {
+            this.#statusWrites.add(writeKey(life.kind, (request.body as Partial<KubeObject>).metadata));
+          }
           await this.#travel(life, request);
           const answer = await transport.request<T>(request);
           await this.#pause(life);
@@ -113,6 +123,9 @@ export class Network {
     return [this.#cuts.get(process), this.#cuts.get("")].find((cut) => cut !== undefined && cut.until > now);
   }
 }
+
+const writeKey = (kind: string, metadata: ObjectMeta | undefined): string =>
+  `${kind} ${metadata?.uid} ${metadata?.resourceVersion}`;
 
 /** Events reach a process only while it lives. */
 function guarded<T>(life: Life, source: AsyncIterable<T>): AsyncIterableIterator<T> {

@@ -11,6 +11,7 @@ import { attemptRules } from "./rules/attempts.ts";
 import { capacityRules } from "./rules/capacity.ts";
 import { concurrencyRules } from "./rules/concurrency.ts";
 import { unsettled } from "./rules/convergence.ts";
+import { historyRules } from "./rules/history.ts";
 import { phaseRules } from "./rules/phases.ts";
 import type { Rule } from "./rules/rule.ts";
 import { shutdownRules } from "./rules/shutdown.ts";
@@ -64,6 +65,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   const seen = new Map<string, number>();
   world.addRules(
     phaseRules(world.report),
+    historyRules(world, world.report),
     attemptRules(world, world.report, () => node.pods.values()),
     capacityRules(world, world.report),
     workspaceRules(world, world.report),

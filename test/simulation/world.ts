@@ -36,6 +36,9 @@ const crds = platformCrds();
 /** So few that watches fall behind now and then. */
 const watchHistory = 500;
 
+/** The maximum error of a machine's clock, in milliseconds. */
+export const maxSkewMs = 1500;
+
 const runsResource = resourceOf(runs);
 
 /** Questions for the time at one moment after which nobody believes that it will ever go on. */
@@ -147,7 +150,7 @@ export class World {
   clockOf(machine: string): Clock {
     let skewMs = this.#skews.get(machine);
     if (skewMs === undefined) {
-      skewMs = this.faults.strikes("clockSkew", 1) ? this.faults.dice("skew").int(-1500, 1500) : 0;
+      skewMs = this.faults.strikes("clockSkew", 1) ? this.faults.dice("skew").int(-maxSkewMs, maxSkewMs) : 0;
       this.#skews.set(machine, skewMs);
     }
     const { clock } = this;

@@ -3,6 +3,7 @@ import { workflowActionVerbs } from "#api/kinds/workflow-action.ts";
 import type { AppliedAction } from "#api/kinds/workflow-run.ts";
 import { timestamp } from "#api/time.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import type { TakenTransition } from "#machines/lib/settle.ts";
 import { clip } from "#machines/lib/text.ts";
 import type { WorkflowRunSnapshot } from "#machines/workflow-run.ts";
 import { resume } from "./resume.ts";
@@ -13,6 +14,8 @@ import { type ApplyContext, refuse, type Verdict } from "./verdict.ts";
 
 export interface Drained {
   readonly snapshot: WorkflowRunSnapshot;
+  /** The phase changes of the run that the actions caused, in order. */
+  readonly taken: readonly TakenTransition[];
   /** What was made of each action, in their order. */
   readonly answers: readonly AppliedAction[];
   /** Those of them that changed the run. */
@@ -40,6 +43,7 @@ export function drain(
 ): Drained {
   const answers: AppliedAction[] = [];
   const applied: AppliedAction[] = [];
+  const taken: TakenTransition[] = [];
   let current = snapshot;
   for (const action of actions) {
     // Nothing overtakes: those behind it wait, too.
@@ -60,12 +64,13 @@ export function drain(
     answers.push(answer);
     if (verdict.outcome === "Failed" || verdict.snapshot === current) continue;
     applied.push(answer);
+    taken.push(...verdict.taken);
     const isReopened = current.hasTag("terminal");
     current = verdict.snapshot;
     // A write may reopen or move on, not both: what comes behind a Retry waits for the next pass.
     if (isReopened) break;
   }
-  return { snapshot: current, answers, applied };
+  return { snapshot: current, taken, answers, applied };
 }
 
 function apply(action: WorkflowAction, context: ApplyContext): Verdict {

@@ -23,9 +23,14 @@ export function resume(action: WorkflowAction, context: ApplyContext): Verdict {
   }
   const opened = open(gates, undefined, context);
   if (opened?.outcome === "Failed") return opened;
-  const { snapshot, changed } = step(workflowRunMachine, opened?.snapshot ?? before, { type: "RESUME", now });
+  const { snapshot, changed, taken } = step(workflowRunMachine, opened?.snapshot ?? before, { type: "RESUME", now });
   if (changed)
-    return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} ${describeResume(snapshot, heldBy)}` };
+    return {
+      outcome: "Succeeded",
+      snapshot,
+      taken,
+      message: `WorkflowRun ${name} ${describeResume(snapshot, heldBy)}`,
+    };
   if (opened !== undefined) return opened;
   const where = before.value === "Pending" || before.value === "Stopping" ? before.value : "running";
   const why = `WorkflowRun ${name} is not suspended and has no waiting gate; it is ${where}`;
@@ -75,7 +80,7 @@ function open(
     events.push({ gate, event: { type: "RESUME", outputs: result.outputs, now } });
   }
   const names = gates.map(({ node }) => node.name).join(", ");
-  return { outcome: "Succeeded", snapshot: sendToGates(snapshot, events), message: `resumed ${names}` };
+  return { outcome: "Succeeded", snapshot: sendToGates(snapshot, events), taken: [], message: `resumed ${names}` };
 }
 
 function unreachable(): never {

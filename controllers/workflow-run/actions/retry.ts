@@ -69,8 +69,13 @@ export function retry(action: WorkflowAction, context: ApplyContext): Verdict {
   }
   const { suspend, shutdown } = run.spec;
   const asSpec = { ...(suspend && { suspend }), ...(shutdown && { shutdown }) };
-  const { snapshot } = step(workflowRunMachine, before, { type: "RETRY", jobs: next, ...given, ...asSpec, now });
-  return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} was restarted: ${whatRuns(jobs, set)}` };
+  const { snapshot, taken } = step(workflowRunMachine, before, { type: "RETRY", jobs: next, ...given, ...asSpec, now });
+  return {
+    outcome: "Succeeded",
+    snapshot,
+    taken,
+    message: `WorkflowRun ${name} was restarted: ${whatRuns(jobs, set)}`,
+  };
 }
 
 function whyNothing(name: string, selector: string, restartSuccessful: boolean): string {

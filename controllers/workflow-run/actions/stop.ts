@@ -17,11 +17,11 @@ export function stop(action: WorkflowAction, context: ApplyContext): Verdict {
   const why = `${words[verb]} by WorkflowAction ${action.metadata.name}${message ? `: ${message}` : ""}`;
   const asked = { type, message: why, now: context.now } as const;
   const event = context.withOutputs?.(asked, context.snapshot.context.status) ?? asked;
-  const { snapshot, changed } = step(workflowRunMachine, context.snapshot, event);
+  const { snapshot, changed, taken } = step(workflowRunMachine, context.snapshot, event);
   const { name } = context.run.metadata;
-  if (changed) return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} is ${words[verb]}` };
+  if (changed) return { outcome: "Succeeded", snapshot, taken, message: `WorkflowRun ${name} is ${words[verb]}` };
   const { shutdown = verb } = snapshot.context.status;
-  return { outcome: "Succeeded", snapshot, message: `WorkflowRun ${name} was already ${words[shutdown]}` };
+  return { outcome: "Succeeded", snapshot, taken, message: `WorkflowRun ${name} was already ${words[shutdown]}` };
 }
 
 /** The gates that a selector matches fail; the run goes on by the rules for failures. */
@@ -34,5 +34,5 @@ function stopGates(text: string, message: string | undefined, action: string, co
     return { gate, event: { type: "FAIL", reason: "GateStopped", message: why, now } as const };
   });
   const names = chosen.gates.map(({ node }) => node.name).join(", ");
-  return { outcome: "Succeeded", snapshot: sendToGates(snapshot, events), message: `stopped ${names}` };
+  return { outcome: "Succeeded", snapshot: sendToGates(snapshot, events), taken: [], message: `stopped ${names}` };
 }

@@ -5,8 +5,8 @@ import type { ApplyContext, Verdict } from "./verdict.ts";
 
 /** Suspend: running steps continue, but nothing new starts. */
 export function suspend(_: WorkflowAction, { run, snapshot: before, now }: ApplyContext): Verdict {
-  const { snapshot, changed } = step(workflowRunMachine, before, { type: "SUSPEND", now });
+  const { snapshot, changed, taken } = step(workflowRunMachine, before, { type: "SUSPEND", now });
   const { name } = run.metadata;
   const message = changed ? `WorkflowRun ${name} is suspended` : `WorkflowRun ${name} was already suspended`;
-  return { outcome: "Succeeded", snapshot, message };
+  return { outcome: "Succeeded", snapshot, taken, message };
 }

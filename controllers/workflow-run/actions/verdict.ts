@@ -1,5 +1,6 @@
 import type { Cause } from "#api/causes.ts";
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
+import type { TakenTransition } from "#machines/lib/settle.ts";
 import type { ActionFailureReason } from "#machines/workflow-action.ts";
 import type { WorkflowRunEvent, WorkflowRunSnapshot } from "#machines/workflow-run.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
@@ -29,7 +30,13 @@ export interface ApplyContext {
 
 /** What was made of an action. The snapshot is the very one that it was applied to when nothing had to change. */
 export type Verdict =
-  | { readonly outcome: "Succeeded"; readonly snapshot: WorkflowRunSnapshot; readonly message: string }
+  | {
+      readonly outcome: "Succeeded";
+      readonly snapshot: WorkflowRunSnapshot;
+      /** The phase changes of the run that the action caused. */
+      readonly taken: readonly TakenTransition[];
+      readonly message: string;
+    }
   | {
       readonly outcome: "Failed";
       readonly reason: ActionFailureReason;

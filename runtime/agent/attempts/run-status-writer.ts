@@ -4,6 +4,7 @@ import { isTerminal } from "#api/runs.ts";
 import { withStatus } from "#api/status.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isConflict, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
+import { withHistory } from "#machines/history.ts";
 import { step } from "#machines/lib/settle.ts";
 import { type RunEvent, restoreRun, runMachine, runStatus } from "#machines/run.ts";
 import type { AgentDeps } from "../deps.ts";
@@ -61,12 +62,14 @@ export async function writeTransition(
         run = live;
       }
       if (!isAssignedHere(run, deps, epoch)) return { kind: "fenced" };
-      const moved = step(runMachine, restoreRun(run.status), eventAt(deps.clock.now()));
+      const now = deps.clock.now();
+      const moved = step(runMachine, restoreRun(run.status), eventAt(now));
       // The statechart has no such transition from this phase, so another writer has changed the Run.
       if (!moved.changed) return { kind: "fenced" };
+      const status = withHistory("Run", run, runStatus(moved.snapshot), moved.taken, now);
       mustRead = true;
       try {
-        const written = await client.update(withStatus(run, runStatus(moved.snapshot)), "status");
+        const written = await client.update(withStatus(run, status), "status");
         return { kind: "written", run: written, basis: run.metadata.resourceVersion };
       } catch (error) {
         if (isNotFound(error)) return { kind: "fenced" };

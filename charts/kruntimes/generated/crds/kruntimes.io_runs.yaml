@@ -1128,6 +1128,41 @@ spec:
                       description: PEM certificates to trust when connecting to the endpoint.
                       type: string
                       maxLength: 16384
+                history:
+                  description: Phase transitions, oldest first. The latest transitions are not listed if other fields, such as timestamps, already show them. Run `krt explain` to see the complete timeline.
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - to
+                      - time
+                    properties:
+                      from:
+                        description: Phase that the object left. Absent if it is not known.
+                        type: string
+                        maxLength: 32
+                      to:
+                        description: Phase that the object entered.
+                        type: string
+                        maxLength: 32
+                      event:
+                        description: Statechart event that caused the transition. Absent if it is not known.
+                        type: string
+                        maxLength: 32
+                      time:
+                        description: Time of the transition, according to the clock of its writer.
+                        type: string
+                        format: date-time
+                      writer:
+                        description: "Component that made the transition: `scheduler`, `agent` or `controller`."
+                        type: string
+                        maxLength: 32
+                droppedTransitions:
+                  description: Number of old transitions that were removed from `history` because the list was full.
+                  type: integer
+                  minimum: 0
                 conditions:
                   description: Conditions that describe the current state of the object.
                   type: array
