@@ -5,7 +5,7 @@ import type { ApiStatus } from "./meta.ts";
  * ExitCode cause holds a number.
  */
 export type CauseReason =
-  /** The log went with this Pod. */
+  /** The log was lost when this Pod was deleted. */
   | "PodGone"
   /** The node did not return this Pod's log. `NodeAnswer` holds the response that it sent instead. */
   | "PodLogUnreadable"
@@ -23,7 +23,7 @@ export interface Cause {
   readonly message: string;
 }
 
-/** The member `causes` of `status.details`, and of the status of a WorkflowAction. */
+/** Builds the `causes` field of `status.details` or of a WorkflowAction's status. */
 export const causes = (about: Partial<Record<CauseReason, string>>): { causes: Cause[] } => ({
   causes: Object.entries(about).map(([reason, message]) => ({ reason, message })),
 });

@@ -12,19 +12,19 @@ export interface ConditionState {
   readonly observedGeneration?: number;
 }
 
-/** The condition of that type. */
+/** Returns the condition with the given type. */
 export function findCondition(conditions: readonly Condition[] | undefined, type: string): Condition | undefined {
   return conditions?.find((condition) => condition.type === type);
 }
 
-/** Whether the condition of that type is there with status True. */
+/** Whether the condition with the given type exists and has the status True. */
 export function isTrue(conditions: readonly Condition[] | undefined, type: string): boolean {
   return findCondition(conditions, type)?.status === "True";
 }
 
 /**
- * The conditions with `given` in them. `lastTransitionTime` becomes `now` (milliseconds since the epoch) only when the status
- * changes. When nothing changes at all, the very list that came in is returned, so that no status write follows.
+ * Returns the conditions with `given` added or updated. `lastTransitionTime` becomes `now` (milliseconds since the epoch) only
+ * when the status changes. If nothing changes, returns the original list, which avoids a status write.
  */
 export function setCondition(
   conditions: readonly Condition[] | undefined,
@@ -45,7 +45,7 @@ export function setCondition(
   return list.map((condition) => (condition === old ? { ...state, lastTransitionTime } : condition));
 }
 
-/** The conditions without that type; the very list that came in when it has none. */
+/** Returns the conditions without the given type, or the original list if it has no such condition. */
 export function removeCondition(conditions: readonly Condition[] | undefined, type: string): readonly Condition[] {
   const list = conditions ?? [];
   return findCondition(list, type) === undefined ? list : list.filter((condition) => condition.type !== type);

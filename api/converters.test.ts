@@ -37,11 +37,11 @@ test.each([
   [90_061_000, "25h1m1s"],
   [3_600_000, "1h0m0s"],
   [59_999.9996, "1m0s"],
-])("%d ms is written %s", (ms, text) => {
+])("%d ms is formatted as %s", (ms, text) => {
   expect(formatDuration(ms)).toBe(text);
 });
 
-test("every written duration is read back to the millisecond", () => {
+test("every formatted duration parses back to the same millisecond", () => {
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 1e11 }), (ms) => {
       expect(parseDuration(formatDuration(ms))).toBe(ms);
@@ -75,12 +75,12 @@ test.each(Object.entries(quantities))("quantity: %s", (_, { text, value }) => {
   expect(wholeNumber(text)).toBe(value);
 });
 
-test("one bad quantity spoils the map", () => {
+test("one invalid quantity invalidates the whole map", () => {
   expect(wholeNumbers({ runs: "2", gpu: 1 })).toEqual({ runs: 2, gpu: 1 });
   expect(wholeNumbers({ runs: "2", gpu: "500m" })).toBeUndefined();
 });
 
-test("a time has six digits of fraction and is read back unchanged", () => {
+test("a timestamp has six fractional digits and round-trips unchanged", () => {
   expect(timestamp(0)).toBe("1970-01-01T00:00:00.000000Z");
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 4e9 }), fc.integer({ min: 0, max: 999_999 }), (seconds, micros) => {
@@ -105,7 +105,7 @@ test.each(Object.entries(times))("time: %s", (_, { text, ms }) => {
   expect(parseTime(text)).toBe(ms);
 });
 
-test("equal values have one text whatever the order of their members", () => {
+test("equal values serialize identically regardless of key order", () => {
   expect(stableJson({ b: [1, null, undefined], a: { y: "é", x: undefined } })).toBe(
     '{"a":{"y":"é"},"b":[1,null,null]}',
   );
@@ -135,8 +135,8 @@ test("sizes are counted in bytes", () => {
   expect(jsonBytes(undefined)).toBe(0);
 });
 
-test("hashes are those of the published algorithms", () => {
-  // Vectors of FNV-1a 32 by its authors, and of SHA-256 by NIST.
+test("hashes match the published algorithms", () => {
+  // Test vectors from the authors of FNV-1a 32, and from NIST for SHA-256.
   expect(fnv1a32("")).toBe(0x811c9dc5);
   expect(fnv1a32("a")).toBe(0xe40c292c);
   expect(fnv1a32("foobar")).toBe(0xbf9cf968);

@@ -1,9 +1,12 @@
-/** What the kinds do not have, and say of themselves: rules of data sharing about the shape of the API. */
+/**
+ * Checks the data-sharing rules that concern the shape of the API: the fields that the kinds omit, and how the kinds describe
+ * themselves.
+ */
 import { expect, test } from "vitest";
 import { type Kind, kinds } from "./crd/kinds.ts";
 import { type Structural, structural } from "./crd/structural.ts";
 
-/** Names of all fields below a node, at any depth. */
+/** Returns the names of all fields below a node, at any depth. */
 function fieldsOf(node: Structural): string[] {
   const members = Object.entries(node.properties ?? {});
   const below = [node.items, node.additionalProperties, ...members.map(([, member]) => member)];
@@ -23,7 +26,7 @@ test("neither Runs nor workspaces have a field for a workflow, a job or a step",
   }
 });
 
-test("workflows have no controls of the workspaces of their jobs, and no binding details in their status", () => {
+test("workflows have no settings for job workspaces and no binding details in their status", () => {
   for (const kind of ["Workflow", "Action", "WorkflowRun"] as const) {
     const fields = fieldsOfKind(kind);
     expect(fields.length).toBeGreaterThan(10);
@@ -33,13 +36,13 @@ test("workflows have no controls of the workspaces of their jobs, and no binding
   }
 });
 
-test("a workspace selects no volume: it names a Runtime, a mode and how long it stays", () => {
+test("a workspace specifies a Runtime, a mode and a lifetime, but no volume", () => {
   const { spec } = kinds.PersistentWorkspace;
   const { properties = {} } = structural(spec);
   expect(Object.keys(properties).sort()).toEqual(["cleanupPolicy", "mode", "runtime", "ttlSecondsAfterUnused"]);
 });
 
-test("references to a workspace have no namespace", () => {
+test("workspace references have no namespace", () => {
   const { workspace } = structural(kinds.Run.spec).properties ?? {};
   expect(Object.keys(workspace?.properties ?? {}).sort()).toEqual(["apiGroup", "kind", "name"]);
 });

@@ -1,4 +1,4 @@
-/** Milliseconds of each unit that a duration may use. */
+/** The length of each duration unit in milliseconds. */
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
 const whole = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h))+$/;
@@ -19,7 +19,7 @@ export function parseDuration(text: string | undefined): number | undefined {
   let ms = 0;
   for (const [, amount, fraction = "", unit = ""] of text.matchAll(part)) {
     const size = unitMs[unit] ?? Number.NaN;
-    // As whole numbers: 8.05 times 1000 is a little more than 8050.
+    // Use integer arithmetic, because in floating point 8.05 times 1000 is slightly more than 8050.
     const digits = fraction.slice(0, exactDigits);
     ms += Number(amount) * size + (Number(digits) * size) / 10 ** digits.length;
   }
@@ -27,8 +27,8 @@ export function parseDuration(text: string | undefined): number | undefined {
 }
 
 /**
- * The text of a duration in milliseconds: `0s`, `0.25ms`, `250ms`, `1.234s`, `1m30s`, `25h0m1s`. Below one second it is exact to a
- * microsecond, above to a millisecond; negative values count as 0. {@link parseDuration} reads it back.
+ * Formats milliseconds as a duration: `0s`, `0.25ms`, `250ms`, `1.234s`, `1m30s`, `25h0m1s`. The precision is one microsecond
+ * below one second, and one millisecond above. Negative values count as 0. {@link parseDuration} is the inverse.
  */
 export function formatDuration(ms: number): string {
   const micros = Math.round(Math.max(0, ms) * 1000);

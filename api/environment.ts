@@ -1,7 +1,7 @@
-/** Names that we set ourselves in the environment of every Run, beside everything that begins with `KRUNTIME_`. */
+/** Variables that kruntimes sets for every Run, in addition to all variables that begin with `KRUNTIME_`. */
 const reservedNames: ReadonlySet<string> = new Set(["HOME", "TMPDIR"]);
 
-/** Beginning of the variables through which a Run and the platform talk. */
+/** The prefix of the variables through which a Run and kruntimes communicate. */
 export const reservedPrefix = "KRUNTIME_";
 
 /** Whether a variable is reserved. kruntimes would silently overwrite a user's value for it. */
@@ -9,5 +9,5 @@ export function isReservedVariable(name: string): boolean {
   return name.startsWith(reservedPrefix) || reservedNames.has(name);
 }
 
-/** Names of variables that shells, Python and JavaScript all can read. */
+/** Variable names that are valid in shells, Python and JavaScript. */
 export const variableName = /^[A-Za-z_][A-Za-z0-9_]*$/;

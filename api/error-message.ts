@@ -1,2 +1,2 @@
-/** The message of anything that was thrown. */
+/** Returns the message of any thrown value. */
 export const errorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));

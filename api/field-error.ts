@@ -1,4 +1,4 @@
-/** Kinds of field errors, spelled as the causes of a Kubernetes Status are. */
+/** The types of field errors, spelled like the causes of a Kubernetes Status. */
 export type FieldErrorType =
   | "FieldValueRequired"
   | "FieldValueInvalid"
@@ -23,7 +23,7 @@ export type PathSegment = string | number;
 
 const plain = /^[A-Za-z_][A-Za-z0-9_-]*$/;
 
-/** The path of a field: `.name` for ordinary names, `[0]` for items of lists, `[other name]` for the rest. */
+/** Formats a field path, with `.name` for ordinary names, `[0]` for list items and `[other name]` for all other names. */
 export function fieldPath(...segments: readonly PathSegment[]): string {
   return segments
     .map((segment, index) => {

@@ -1,4 +1,4 @@
-/** The Runtime Gateway as its clients see it. Shared by server and clients. */
+/** The public API of the Runtime Gateway, shared by the server and its clients. */
 import { sha256 } from "./hash.ts";
 import type { ArtifactRef } from "./kinds/artifact-ref.ts";
 import type { RunPhase } from "./kinds/run.ts";
@@ -9,9 +9,12 @@ import type { RunPhase } from "./kinds/run.ts";
  */
 export const gatewayAddress = { namespace: "kube-public", name: "kruntimes-gateway" } as const;
 
-/** Names a call in logs; chosen by the caller, or made by the gateway. */
+/** Identifies a call in logs. The gateway generates the ID unless the caller supplies one. */
 export const callIdHeader = "kruntimes-call-id";
-/** On answers of the platform itself: the reason of the Status in the body. A function may answer with the same code. */
+/**
+ * Set on responses from kruntimes itself, to the reason of the Status in the body. A function may respond with the same status
+ * code.
+ */
 export const failureHeader = "kruntimes-failure";
 
 export const functionsPath = (namespace: string): string => `/v1/namespaces/${encodeURIComponent(namespace)}/functions`;
@@ -22,12 +25,12 @@ export const callPath = (namespace: string, name: string): string =>
 /** The name of the Run that a request with this idempotency key creates. */
 export const nameForKey = (mode: "task" | "session", key: string): string => `${mode}-${sha256(key).slice(0, 20)}`;
 
-/** A Run as programs see it that know nothing of Kubernetes. */
+/** A view of a Run for clients that know nothing about Kubernetes. */
 export interface Task {
   readonly name: string;
   readonly namespace: string;
   readonly phase: RunPhase;
-  /** It has ended, however it did. */
+  /** Whether the task has ended, with any outcome. */
   readonly done: boolean;
   readonly reason?: string;
   readonly message?: string;

@@ -16,8 +16,9 @@ export function fnv1a32(text: string): number {
 }
 
 /**
- * Eight hexadecimal characters (32 bits of SHA-256) over a JSON value, the same for equal values on every machine and in every
- * release. Names that carry it are checked for their owner, so a collision is seen and another name is tried.
+ * Hashes a JSON value to eight hexadecimal characters (32 bits of SHA-256). Equal values have the same hash on every machine and
+ * in every release. Callers check the owner of an object whose name contains the hash, so they detect a collision and try
+ * another name.
  */
 export function hash8(value: unknown): string {
   return sha256(stableJson(value)).slice(0, 8);

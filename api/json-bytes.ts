@@ -7,7 +7,10 @@ const written = Array.from({ length: 0x100 }, (_, byte) =>
   Buffer.from(JSON.stringify(String.fromCharCode(byte)).slice(1, -1), "latin1"),
 );
 
-/** Whether none of four bytes is a control, quote or backslash: `hasless` and `haszero` of Sean Anderson's Bit Twiddling Hacks. */
+/**
+ * Whether none of four bytes is a control character, quote or backslash. Uses `hasless` and `haszero` from Sean Anderson's Bit
+ * Twiddling Hacks.
+ */
 function isPlain(word: number): boolean {
   const quotes = word ^ 0x22222222;
   const backslashes = word ^ 0x5c5c5c5c;
@@ -15,14 +18,14 @@ function isPlain(word: number): boolean {
   return (borrowed & ~word & 0x80808080) === 0;
 }
 
-/** The same memory. */
+/** Returns a Buffer over the same memory. */
 export const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
-/** The same memory. */
+/** Returns a DataView over the same memory. */
 export const dataViewOf = (bytes: Uint8Array): DataView =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
-/** Bytes that JSON needs for a byte of UTF-8 text. */
+/** Returns the number of bytes that JSON needs to encode one byte of UTF-8 text. */
 export const jsonCost = (byte: number): number => (written[byte] as Buffer).length;
 
 /** Returns the size of the text as a JSON string, in bytes, without the quotes. */
@@ -36,7 +39,7 @@ export function jsonBytes(text: DataView): number {
   return bytes;
 }
 
-/** A list of strings that is being written, each with a comma after it. */
+/** Builds a list of JSON strings, each followed by a comma. */
 export class JsonStrings {
   /** In bytes. */
   size = 0;
@@ -60,7 +63,7 @@ export class JsonStrings {
     let at = from;
     view.setUint8(size++, 0x22);
     while (at < length) {
-      // Four at a time are three times as fast.
+      // Processing four bytes at a time is three times as fast.
       const word = at + 4 <= length ? text.getInt32(at, true) : 0;
       if (isPlain(word)) {
         view.setInt32(size, word, true);

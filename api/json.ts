@@ -11,7 +11,7 @@ export function stableJson(value: unknown): string {
   return `{${members.join(",")}}`;
 }
 
-/** Whether two JSON values are the same, whatever the order of their members. */
+/** Whether two JSON values are equal, regardless of key order. */
 export function jsonEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
@@ -38,7 +38,7 @@ export function isDeeper(value: unknown, levels: number): boolean {
 
 const isContainer = (value: unknown): value is object => typeof value === "object" && value !== null;
 
-/** Size of a value as JSON text in UTF-8, in bytes. */
+/** Returns the size of a value as UTF-8 JSON, in bytes. */
 export function jsonBytes(value: unknown): number {
   return Buffer.byteLength(JSON.stringify(value) ?? "");
 }

@@ -7,11 +7,11 @@ export const apiVersion = `${group}/${version}`;
 export const labels = {
   /** Runtime that a Pod, Run or workspace belongs to. */
   runtime: "kruntimes.io/runtime",
-  /** On a ReplicaSet of a pool and its Pods: hash of the Pod template. */
+  /** On a pool's ReplicaSet and its Pods, the hash of the Pod template. */
   templateHash: "kruntimes.io/template-hash",
-  /** On a Pod whose agent keeps logs in the store of its Runtime, and reads them back. */
+  /** Marks a Pod whose agent stores logs in the Runtime's artifact store and reads them back. */
   keepsLogs: "kruntimes.io/keeps-logs",
-  /** `Pod` on a Pod, and its ReplicaSet, that serves one Run with `isolation: Pod` and is thrown away. */
+  /** Set to `Pod` on a single-use Pod that serves one Run with `isolation: Pod`, and on its ReplicaSet. */
   isolation: "kruntimes.io/isolation",
   workflow: "workflows.kruntimes.io/workflow",
   workflowRun: "workflows.kruntimes.io/workflow-run",
@@ -19,7 +19,7 @@ export const labels = {
   job: "workflows.kruntimes.io/job",
   step: "workflows.kruntimes.io/step",
   attempt: "workflows.kruntimes.io/attempt",
-  /** On a WorkflowRun that `on.schedule` has started: the position of the entry. */
+  /** On a WorkflowRun that `on.schedule` started, the index of the schedule entry. */
   schedule: "workflows.kruntimes.io/schedule",
   actor: "workflows.kruntimes.io/actor",
   action: "workflows.kruntimes.io/action",
@@ -36,31 +36,34 @@ export const annotations = {
   creator: "workflows.kruntimes.io/creator",
   /** On a WorkflowRun, the full name of the user who created the most recently applied WorkflowAction. */
   actor: "workflows.kruntimes.io/actor",
-  /** On a Runtime Pod: its logical capacity as JSON, e.g. `{"runs":2}`. */
+  /** On a Runtime Pod, its logical capacity as JSON, e.g. `{"runs":2}`. */
   capacity: "kruntimes.io/capacity",
-  /** On a Runtime Pod that takes no new work: since when (RFC 3339). */
+  /** On a Runtime Pod, the time at which it stopped accepting new work (RFC 3339). */
   draining: "kruntimes.io/draining",
-  /** On the Lease of a Runtime Pod: address and certificate of its agent, as JSON. */
+  /** On the Lease of a Runtime Pod, the address and certificate of its agent, as JSON. */
   endpoint: "kruntimes.io/endpoint",
-  /** On a Runtime: until then (RFC 3339) it has a Pod that reads its store and does nothing else. */
+  /** On a Runtime, the time (RFC 3339) until which it keeps a Pod that only reads its artifact store. */
   readUntil: "kruntimes.io/read-until",
-  /** On the ServiceAccount of a Runtime: the keys of the annotations that the controller set, separated by commas. */
+  /** On a Runtime's ServiceAccount, the comma-separated keys of the annotations that the controller set. */
   managedAnnotations: "kruntimes.io/managed-annotations",
-  /** On a Runtime Pod: a hash of `spec.serviceAccount.annotations`. */
+  /** On a Runtime Pod, a hash of `spec.serviceAccount.annotations`. */
   serviceAccountHash: "kruntimes.io/service-account-hash",
   /** EKS gives the identity of a Pod to all its containers except those listed here (amazon-eks-pod-identity-webhook). */
   skipContainers: "eks.amazonaws.com/skip-containers",
-  /** Kubernetes: of the Pods of a ReplicaSet those with the lowest cost go first. */
+  /** When a ReplicaSet scales down, Kubernetes deletes the Pods with the lowest cost first. */
   deletionCost: "controller.kubernetes.io/pod-deletion-cost",
-  /** Cluster autoscaler: whether a Pod may be moved by deleting it. */
+  /** Specifies whether the cluster autoscaler may evict a Pod in order to move it. */
   safeToEvict: "cluster-autoscaler.kubernetes.io/safe-to-evict",
 } as const;
 
-/** The Secret whose keys are `secrets.NAME`. Workflows get no other, and this one only from a Runtime that lists it. */
+/**
+ * The Secret whose keys are available as `secrets.NAME`. It is the only Secret that workflows can use, and the Runtime must list
+ * it.
+ */
 export const workflowSecrets = "workflow-secrets";
 
 /** Kept on a bound PersistentWorkspace until the agent has removed its directory. */
 export const workspaceFinalizer = "kruntimes.io/persistent-workspace-cleanup";
 
-/** The only topology of run affinity: one Runtime Pod. */
+/** The only topology that Run affinity supports, which is a single Runtime Pod. */
 export const runtimePodTopology = "kruntimes.io/runtime-pod";

@@ -1,7 +1,7 @@
 import type { LogStream } from "./log-record.ts";
 import type { ApiStatus } from "./meta.ts";
 
-/** The aggregated API group of logs (`../extension-api`), as its servers and clients both know it. */
+/** The aggregated API group for logs (`../extension-api`), shared by its servers and clients. */
 export const logsGroup = "logs.kruntimes.io";
 export const logsVersion = "v1alpha1";
 export const logsRoot = `/apis/${logsGroup}`;
@@ -10,7 +10,7 @@ export const logsRoot = `/apis/${logsGroup}`;
 export const logPath = (namespace: string, name: string) =>
   `${logsRoot}/${logsVersion}/namespaces/${encodeURIComponent(namespace)}/runs/${encodeURIComponent(name)}/log`;
 
-/** Media type of a stream: one JSON value a line. */
+/** The media type of a stream, which has one JSON value per line. */
 export const streamType = "application/x-ndjson";
 
 /**
@@ -19,27 +19,27 @@ export const streamType = "application/x-ndjson";
  */
 export const groupedStreamType = `${streamType}; grouped=true`;
 
-/** The cursor before the first record of any Run: the whole log from its beginning. */
+/** The cursor that precedes the first record of any Run. It selects the whole log. */
 export const startCursor = "start";
 
-/** One record of a Run's log, as the API hands it out. */
+/** One record of a Run's log, as the API returns it. */
 export interface LogItem {
-  /** Attempt of the Run, from 1. */
+  /** The Run's attempt number, starting at 1. */
   readonly attempt: number;
-  /** Position in the log of the attempt, as in `LogRecord`; absent in words of the log service itself. */
+  /** The position in the attempt's log, as in `LogRecord`. Absent in messages from the log service itself. */
   readonly seq?: number;
   /** RFC 3339 with microseconds. */
   readonly time: string;
-  /** `system` records are the platform's words, never output of the Run. */
+  /** `system` records are messages from kruntimes, never output of the Run. */
   readonly stream: LogStream;
   /** The line without its newline. It is base64-encoded if `encoding` is set. */
   readonly message: string;
   /** The line continues in the next record of the same stream, or it is the last line and has no newline. */
   readonly partial?: true;
   readonly encoding?: "base64";
-  /** On the last record of a stream that ended before the Run's log did: why. */
+  /** Set on the last record of a stream that ended before the Run's log did, to explain why. */
   readonly status?: ApiStatus;
-  /** Opaque; passed back, it continues after this record. Present when the log is followed. */
+  /** An opaque value that you pass back to resume after this record. Present when the log is followed. */
   readonly cursor?: string;
 }
 
@@ -51,9 +51,12 @@ export interface LogGroup extends Pick<LogItem, "attempt" | "time" | "stream"> {
   /** The sequence number of the first line. */
   readonly seq: number;
   readonly messages: readonly string[];
-  /** Bytes of the stream before the first. */
+  /** The stream offset of the first line, in bytes. */
   readonly offset: number;
-  /** The cursor of each but the last is these three, with its `seq` and the bytes of the stream up to its newline between them. */
+  /**
+   * The three fixed parts of the cursor of every line except the last. The line's `seq` and the stream offset at its newline are
+   * inserted between the parts.
+   */
   readonly within: readonly [string, string, string];
   /** The cursor of the last line. */
   readonly cursor: string;
@@ -81,9 +84,9 @@ export function bareItemsIn({ attempt, seq, time, stream, messages, cursor }: Lo
   );
 }
 
-/** Answer to a request that does not follow. */
+/** The response to a request that does not follow the log. */
 export interface LogSnapshot {
   readonly items: readonly LogItem[];
-  /** Opaque; passed back, it continues after the last item. */
+  /** An opaque value that you pass back to resume after the last item. */
   readonly cursor: string;
 }

@@ -20,7 +20,7 @@ const line = fc
   )
   .map((text) => text.replaceAll("\n", ""));
 
-test("a block is printed as its records would be, and read as them", () => {
+test("a block is printed and read back exactly like its individual records", () => {
   fc.assert(
     fc.property(fc.array(line, { minLength: 1, maxLength: 12 }), (lines) => {
       const records = recordsIn(blockOf(lines));

@@ -7,7 +7,7 @@ import { checkLineBytes, encodeRecord, type LogRecord, maxLineBytes, recordHead 
  */
 export interface RecordBlock extends Pick<LogRecord, "run" | "attempt" | "seq" | "time"> {
   readonly stream: "stdout" | "stderr";
-  /** With the newlines between them, without the last. */
+  /** The lines, separated by newlines, without a trailing newline. */
   readonly text: Uint8Array;
   readonly end: number;
 }
@@ -53,13 +53,16 @@ function isShareable(record: LogRecord): record is LogRecord & Pick<RecordBlock,
   return isLine && stream !== "system" && end !== undefined;
 }
 
-/** Around the messages, with the largest `end` there can be. */
+/** The size of the JSON that surrounds the messages, assuming the largest possible `end`. */
 const frameBytes = `"messages":[],"end":${Number.MAX_SAFE_INTEGER}}\n`.length;
 
-/** With the time before it (31 bytes) and the head of a frame of HTTP/2 (9), a shared line leaves the kubelet in one TLS record. */
+/**
+ * Leaves space for the timestamp prefix (31 bytes) and an HTTP/2 frame header (9 bytes), so that the kubelet sends a shared line
+ * in one TLS record.
+ */
 const sharedLineBytes = maxLineBytes - 40;
 
-/** The messages of the open line, and one more that may not fit. Nothing stays in it between calls. */
+/** Holds the messages of the open line, plus one more that may not fit. It is empty between calls. */
 const messages = new JsonStrings(2 * maxLineBytes);
 
 class Lines {
@@ -106,7 +109,7 @@ class Lines {
     return time === head.time && stream === head.stream && run === head.run && attempt === head.attempt;
   }
 
-  /** @param bytes of the messages that belong to the line before */
+  /** @param bytes the size of the messages that belong to the previous line */
   #open(block: RecordBlock, seq: number, bytes = messages.size): void {
     this.#close(bytes);
     this.#head = { ...block, seq };

@@ -31,11 +31,11 @@ test("a record is one line that starts with the UID of its Run", () => {
   expect(encodeRecord(base).startsWith(linePrefix(uid))).toBe(true);
 });
 
-test("a UID that begins like another is not taken for it", () => {
+test("UIDs with a common prefix are not confused", () => {
   expect(encodeRecord({ ...base, run: `${uid}a` }).startsWith(linePrefix(uid))).toBe(false);
 });
 
-test("the largest message fits a line with the largest other fields", () => {
+test("the largest message fits in a line when all other fields are at their maximum", () => {
   const record: LogRecord = {
     run: "u".repeat(63),
     attempt: Number.MAX_SAFE_INTEGER,
@@ -72,7 +72,7 @@ const records = fc.record(
   { requiredKeys: ["run", "attempt", "seq", "time", "stream", "message"] },
 );
 
-test("encoding and decoding are inverse, and a record is always one line", () => {
+test("encoding and decoding round-trip, and a record is always one line", () => {
   fc.assert(
     fc.property(records, (record) => {
       const line = encodeRecord(record as LogRecord);
@@ -83,7 +83,7 @@ test("encoding and decoding are inverse, and a record is always one line", () =>
   );
 });
 
-test("any bytes survive as a message", () => {
+test("arbitrary bytes round-trip as a message", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.boolean(), (bytes, partial) => {
       const record: LogRecord = { ...base, ...encodeMessage(bytes), ...(partial && { partial }) };

@@ -1,20 +1,23 @@
 /**
- * One record of a Run's log. The agent prints records on its stdout, one or several a line (`log-lines.ts`); the kubelet stores the
- * lines, the log API reads them back (`record-line.ts`). Nothing here does input or output.
+ * One record of a Run's log. The agent prints records to its stdout, one or more per line (`log-lines.ts`). The kubelet stores
+ * the lines, and the log API reads them back (`record-line.ts`). This module does no I/O.
  */
 
 export type LogStream = "stdout" | "stderr" | "system";
 
 export interface LogRecord {
-  /** UID of the Run. It comes first in the line, so that foreign records are skipped without parsing them. */
+  /** The Run's UID. It comes first in the line, so that readers can skip the records of other Runs without parsing them. */
   readonly run: string;
-  /** Attempt of the Run, from 1. */
+  /** The Run's attempt number, starting at 1. */
   readonly attempt: number;
-  /** Position in the log of this attempt, from 1 without gaps over all streams: a gap means that records were lost. */
+  /**
+   * The position in this attempt's log. It starts at 1 and is consecutive across all streams, so a gap means that records were
+   * lost.
+   */
   readonly seq: number;
-  /** RFC 3339 with microseconds (see `timestamp` in time.ts): when the agent saw the end of the message. */
+  /** The time at which the agent saw the end of the message, in RFC 3339 with microseconds (see `timestamp` in time.ts). */
   readonly time: string;
-  /** `system` records are the platform's own words, never output of the Run. */
+  /** `system` records are messages from kruntimes, never output of the Run. */
   readonly stream: LogStream;
   /** The line without its newline. It is base64-encoded if `encoding` is set. */
   readonly message: string;
@@ -27,12 +30,12 @@ export interface LogRecord {
    * that it may not have printed, and readers use this offset to drop duplicates (`log-repeats.ts`). Absent in `system` records.
    */
   readonly end?: number;
-  /** A `system` record without a message: the attempt prints nothing more. */
+  /** Marks the end of the attempt's output. Set on a `system` record that has no message. */
   readonly last?: true;
 }
 
 /**
- * Longest line in bytes, newline included. Container runtimes cut container log lines at 16 KiB, and a record that is cut
+ * The maximum line length in bytes, including the newline. Container runtimes split log lines at 16 KiB, and a split record
  * could not be parsed.
  */
 export const maxLineBytes = 16 * 1024 - 1;
@@ -54,9 +57,9 @@ export function linePrefix(runUid: string): string {
 }
 
 /**
- * The line for a record, newline included.
+ * Encodes a record as a line, including the newline.
  *
- * @throws RangeError when the record would not fit into {@link maxLineBytes}: the splitter cuts messages before.
+ * @throws RangeError if the record would exceed {@link maxLineBytes}. The splitter cuts long messages beforehand.
  */
 export function encodeRecord(record: LogRecord): string {
   const tail = `${record.partial ? ',"partial":true' : ""}${record.encoding ? `,"encoding":"${record.encoding}"` : ""}${record.end === undefined ? "" : `,"end":${record.end}`}${record.last ? ',"last":true' : ""}}\n`;
@@ -65,7 +68,7 @@ export function encodeRecord(record: LogRecord): string {
   return line;
 }
 
-/** @throws RangeError for more than {@link maxLineBytes} */
+/** @throws RangeError if `bytes` exceeds {@link maxLineBytes} */
 export function checkLineBytes(bytes: number): void {
   if (bytes > maxLineBytes) {
     throw new RangeError(`a log record of ${bytes} bytes exceeds the limit of ${maxLineBytes}; truncate its message`);
@@ -78,16 +81,16 @@ export function recordHead({ run, attempt, seq, time, stream }: Omit<LogRecord, 
   return `${linePrefix(run)}"attempt":${attempt},"seq":${seq},"time":"${time}","stream":"${stream}",`;
 }
 
-/** The bytes that the Run wrote: the message, and the newline unless the record is partial. */
+/** Returns the bytes that the Run wrote: the message, plus the newline unless the record is partial. */
 export function recordBytes(record: LogRecord): Uint8Array {
   const end = record.partial ? "" : "\n";
   if (record.encoding === undefined) return Buffer.from(record.message + end);
   return Buffer.concat([Buffer.from(record.message, "base64"), Buffer.from(end)]);
 }
 
-/** Message and encoding for raw bytes: text when they are valid UTF-8, otherwise base64. */
+/** Returns the message and encoding for raw bytes. Valid UTF-8 becomes text, and anything else becomes base64. */
 export function encodeMessage(bytes: Uint8Array): { readonly message: string; readonly encoding?: "base64" } {
-  // The strict decoder costs several times as much for a short line; without a replacement character nothing was wrong.
+  // The strict decoder is several times slower for a short line. If the result has no replacement character, the input was valid.
   const message = bytes instanceof Buffer ? bytes.toString() : undefined;
   if (message !== undefined && !message.includes("\uFFFD")) return { message };
   try {

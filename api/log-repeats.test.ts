@@ -14,7 +14,7 @@ const record = (end: number, text: Uint8Array, partial: boolean): LogRecord => (
   end,
 });
 
-/** The records of a stream from one byte to another, cut at these places and after each newline. */
+/** Returns the records for a byte range of a stream, split at the given offsets and after each newline. */
 function records(bytes: Buffer, from: number, to: number, cuts: ReadonlySet<number>): LogRecord[] {
   const found: LogRecord[] = [];
   for (let begin = from, at = from + 1; at <= to; at++) {
@@ -31,7 +31,7 @@ const text = fc
   .map((value) => Buffer.from(value));
 const place = fc.nat(40);
 
-test("a log in which every restart repeats something, cut as it likes, gives the output once, forwards and backwards", () => {
+test("output that restarts repeat with different splits is delivered once, forwards and backwards", () => {
   const life = fc.record({ back: place, ahead: place, cuts: fc.array(place) });
   fc.assert(
     fc.property(text, fc.array(life, { maxLength: 4 }), (bytes, lives) => {
@@ -71,7 +71,7 @@ test("records of many Runs are delivered once, and each attempt is tracked separ
   expect(passed).toEqual([line, undefined, other, next, undefined, undefined]);
 });
 
-test("records without a position, and the platform's words, are always given", () => {
+test("system records and records without a position are always delivered", () => {
   const { end: _, ...old } = record(3, Buffer.from("ab"), false);
   const word: LogRecord = { ...old, stream: "system" };
   for (const each of [old, word]) {
@@ -81,7 +81,7 @@ test("records without a position, and the platform's words, are always given", (
   }
 });
 
-test("the rest of a line whose beginning was given as a prompt is given alone", () => {
+test("only the rest of a line is delivered if its start was already delivered as a prompt", () => {
   const line = record(10, Buffer.from("Name: Ada"), false);
   expect(afterEnds(line, { stdout: 6, stderr: 0 })).toMatchObject({ message: "Ada", end: 10 });
   expect(afterEnds(line, { stdout: 9, stderr: 0 })).toEqual({ ...line, message: "" });

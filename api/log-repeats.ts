@@ -34,7 +34,7 @@ export function endsWith(
   return end === undefined || stream === "system" || end <= ends[stream] ? ends : { ...ends, [stream]: end };
 }
 
-/** Lets the records of many Runs pass once, while they are printed. */
+/** Drops duplicate records of many Runs as they are printed. */
 export class Once {
   readonly #delivered = new Map<string, { readonly attempt: number; readonly ends: StreamEnds }>();
 
@@ -59,7 +59,7 @@ export function beforeBegin(record: LogRecord, begin: number): LogRecord | undef
   return fresh <= 0 ? undefined : { ...withBytes(record, bytes.subarray(0, fresh), true), end: begin };
 }
 
-/** Bytes of its stream before a record. */
+/** Returns the stream offset at which a record begins. */
 export const beginOf = (record: LogRecord): number =>
   record.end === undefined ? 0 : record.end - recordBytes(record).length;
 

@@ -42,11 +42,11 @@ export interface Resource<Spec, Status> extends KubeObject {
   status?: Status;
 }
 
-/** An object before the API server has it: without a UID. */
+/** An object that the API server has not stored yet, so it has no UID. */
 export type New<T extends KubeObject> = { [Key in keyof T]: Key extends "metadata" ? NewMeta : T[Key] };
 export type NewMeta = Omit<ObjectMeta, "uid"> & { uid?: string };
 
-/** The same where the API server may make the name, of `generateName`. */
+/** A new object whose name the API server may generate from `generateName`. */
 export type Unnamed<T extends KubeObject> = Omit<T, "metadata"> & {
   metadata: Partial<ObjectMeta> & ({ name: string } | { generateName: string });
 };
@@ -93,13 +93,13 @@ export interface ApiStatus {
   };
 }
 
-/** One event of a watch stream; a BOOKMARK carries only a resourceVersion, an ERROR an {@link ApiStatus}. */
+/** One event of a watch stream. A BOOKMARK carries only a resourceVersion, and an ERROR carries an {@link ApiStatus}. */
 export type WatchEvent<T> =
   | { readonly type: "ADDED" | "MODIFIED" | "DELETED"; readonly object: T }
   | { readonly type: "BOOKMARK"; readonly object: { readonly metadata: { readonly resourceVersion: string } } }
   | { readonly type: "ERROR"; readonly object: ApiStatus };
 
-/** `namespace/name` of an object; `name` alone when it has no namespace. The key of caches and queues. */
+/** Returns the key of an object in caches and queues: `namespace/name`, or just `name` if it has no namespace. */
 export function keyOf(object: { metadata: { name: string; namespace?: string } }): string {
   const { namespace, name } = object.metadata;
   return namespace === undefined ? name : `${namespace}/${name}`;

@@ -1,20 +1,20 @@
 import { hash8 } from "./hash.ts";
 
-/** Longest label value, and the longest name of anything that becomes one (Kubernetes). */
+/** The maximum length of a Kubernetes label value, and of any name that is used as a label value. */
 export const maxLabelLength = 63;
 
-/** Form of label keys and resource names in Kubernetes: at most 63 characters, optionally with a domain in front. */
+/** The format of Kubernetes label keys and resource names: at most 63 characters, with an optional domain prefix. */
 export const qualifiedName = /^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/;
 
-/** Form of label values in Kubernetes; they may be empty. */
+/** The format of Kubernetes label values, which may be empty. */
 export const labelForm = /^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$/;
 
-/** Hyphen and hash at the end of a generated name. */
+/** The length of the hyphen and hash at the end of a generated name. */
 const hashLength = 9;
 
 /**
- * Longest name of a Runtime: its Pods are named `runtime-<name>-<hash8>-<id>` with an id of 5 characters, and the name of a Pod is
- * its host name, which has at most 63.
+ * The maximum length of a Runtime's name. Its Pods are named `runtime-<name>-<hash8>-<id>` with a 5-character ID. A Pod's name
+ * is also its host name, which is limited to 63 characters.
  */
 export const maxRuntimeName = maxLabelLength - "runtime-".length - hashLength - "-abcde".length;
 
@@ -23,7 +23,9 @@ export function namePart(id: string): string {
   return id.toLowerCase().replace(/[^a-z0-9]/g, "-");
 }
 
-/** `<parts>-<hash8 of identity>`, the parts cut so that the whole is a valid label of at most 63 characters. */
+/**
+ * Returns `<parts>-<hash8 of identity>`, with the parts truncated so that the result is a valid label of at most 63 characters.
+ */
 function hashed(parts: readonly string[], identity: unknown): string {
   const prefix = parts
     .map(namePart)
@@ -37,10 +39,10 @@ function hashed(parts: readonly string[], identity: unknown): string {
 export interface ChildRunIdentity {
   readonly workflowRun: string;
   readonly workflowRunUID: string;
-  /** Id of the job, or of the instance of its matrix. */
+  /** The ID of the job or matrix instance. */
   readonly job: string;
   readonly step: string;
-  /** Step of the Action that `step` uses. */
+  /** The step within the Action that `step` uses. */
   readonly actionStep?: string;
   /** Attempts count from 1. */
   readonly jobAttempt: number;
@@ -48,7 +50,7 @@ export interface ChildRunIdentity {
   readonly collision?: number;
 }
 
-/** Name of the child Run of a step: `<workflow-run>-<job>-<step>-<hash8>`, at most 63 characters. */
+/** Returns the name of a step's child Run, `<workflow-run>-<job>-<step>-<hash8>`. It has at most 63 characters. */
 export function childRunName(id: ChildRunIdentity): string {
   return hashed(
     [id.workflowRun, id.job, id.step],
@@ -60,7 +62,7 @@ export function childRunName(id: ChildRunIdentity): string {
 export interface JobAttemptIdentity {
   readonly workflowRun: string;
   readonly workflowRunUID: string;
-  /** Id of the job, or of the instance of its matrix. */
+  /** The ID of the job or matrix instance. */
   readonly job: string;
   /** Counts from 1. */
   readonly jobAttempt: number;
@@ -70,27 +72,27 @@ export interface JobAttemptIdentity {
 
 const jobIdentity = (id: JobAttemptIdentity) => [id.workflowRunUID, id.job, id.jobAttempt, id.collision ?? 0];
 
-/** Name of the job-local PersistentWorkspace of a job attempt: `<workflow-run>-<job>-<hash8>`, at most 63 characters. */
+/** Returns the name of a job attempt's PersistentWorkspace, `<workflow-run>-<job>-<hash8>`. It has at most 63 characters. */
 export function jobWorkspaceName(id: JobAttemptIdentity): string {
   return hashed([id.workflowRun, id.job], ["workspace", ...jobIdentity(id)]);
 }
 
-/** Name of the child WorkflowRun of an attempt of a job with `uses`, at most 63 characters. */
+/** Returns the name of the child WorkflowRun for one attempt of a job with `uses`. It has at most 63 characters. */
 export function childWorkflowRunName(id: JobAttemptIdentity): string {
   return hashed([id.workflowRun, id.job], ["workflow-run", ...jobIdentity(id)]);
 }
 
-/** Name of the WorkflowRun that an entry of `on.schedule` starts for a time, milliseconds since the epoch. */
+/** Returns the name of the WorkflowRun that an `on.schedule` entry starts at the given time, in milliseconds since the epoch. */
 export function scheduledRunName(workflow: string, entry: number, time: number): string {
   return hashed([workflow.slice(0, 40), `${time / 60_000}`], ["schedule", workflow, entry, time]);
 }
 
-/** Name of the ControllerRevision with the templates that a WorkflowRun was started from. */
+/** Returns the name of the ControllerRevision that holds the templates from which a WorkflowRun started. */
 export function snapshotName(workflowRun: string, workflowRunUID: string): string {
   return hashed([workflowRun.slice(0, 40), "snapshot"], ["snapshot", workflowRunUID]);
 }
 
-/** Name of the ReplicaSet of a Runtime for one template hash (8 characters). */
+/** Returns the name of a Runtime's ReplicaSet for the given 8-character template hash. */
 export function replicaSetName(runtime: string, templateHash: string): string {
   return `runtime-${runtime}-${templateHash}`;
 }

@@ -17,7 +17,7 @@ import { hasEnded } from "./workflow-phases.ts";
 
 const bound = { type: "Bound", status: "True", reason: "Bound", message: "to p1" } as const;
 
-test("a condition's transition time moves only with its status", () => {
+test("a condition's transition time changes only when its status changes", () => {
   const first = setCondition(undefined, bound, 1000);
   expect(first).toEqual([{ ...bound, lastTransitionTime: "1970-01-01T00:00:01.000000Z" }]);
   expect(setCondition(first, bound, 2000)).toBe(first);
@@ -33,13 +33,13 @@ test("a condition's transition time moves only with its status", () => {
   expect(isTrue(first, "Bound")).toBe(true);
 });
 
-test("a condition's message fits its field, however long what it quotes is", () => {
+test("a condition's message fits its field even if it quotes a long value", () => {
   const long = setCondition(undefined, { ...bound, message: "x".repeat(40_000) }, 0);
   expect(findCondition(long, "Bound")?.message).toHaveLength(32_768);
   expect(setCondition(long, { ...bound, message: "x".repeat(40_000) }, 1000)).toBe(long);
 });
 
-test("removing a condition that is not there changes nothing", () => {
+test("removing an absent condition changes nothing", () => {
   const list = setCondition([], bound, 0);
   expect(removeCondition(list, "InUse")).toBe(list);
   expect(removeCondition(list, "Bound")).toEqual([]);
@@ -50,7 +50,7 @@ const label = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
 const id = { workflowRun: "ci", workflowRunUID: "u1", job: "build", jobAttempt: 1 } as const;
 const step = { ...id, step: "test" } as const;
 
-test("every part of a step's identity gives another name", () => {
+test("changing any part of a step's identity changes the name", () => {
   const names = [
     step,
     { ...step, workflowRunUID: "u2" },
@@ -69,7 +69,7 @@ test("workspace, child run and snapshot of one job never share a name", () => {
   expect(new Set(names).size).toBe(3);
 });
 
-test("generated names are labels of at most 63 characters, whatever they are made from", () => {
+test("generated names are labels of at most 63 characters for any input", () => {
   const part = fc.string({ unit: "binary", maxLength: 80 });
   fc.assert(
     fc.property(part, part, part, (workflowRun, job, name) => {
@@ -100,7 +100,7 @@ test.each(Object.entries(labels))("label value: %s", (_, { text, want }) => {
   expect(labelValue(text)).toEqual(want instanceof RegExp ? expect.stringMatching(want) : want);
 });
 
-test("two long values that differ at their ends stay apart", () => {
+test("two long values that differ only at the end stay distinct", () => {
   expect(labelValue(`${"a".repeat(70)}1`)).not.toBe(labelValue(`${"a".repeat(70)}2`));
 });
 
@@ -111,7 +111,7 @@ test("a Run requests one slot by default", () => {
   expect(requestsOf({ resources: { requests: { gpu: "500m" } } })).toBeUndefined();
 });
 
-test("defaults of a Runtime", () => {
+test("applies the defaults of a Runtime", () => {
   expect(capacityOf({})).toEqual({ runs: 2 });
   expect(capacityOf({ capacity: { resources: { runs: 8, gpu: 1 } } })).toEqual({ runs: 8, gpu: 1 });
   expect(capacityOf({ capacity: { resources: { runs: "half" } } })).toBeUndefined();
@@ -119,7 +119,7 @@ test("defaults of a Runtime", () => {
   expect([drainTimeoutOf({}), drainTimeoutOf({ drain: { timeout: "10s" } })]).toEqual([300_000, 10_000]);
 });
 
-test("retry: what is retried, how often and after which delay", () => {
+test("the retry policy determines the retried reasons, the attempts and the delay", () => {
   const none = retryOf({});
   expect(isRetried(none, 1, "ExitNonZero")).toBe(false);
   const three = retryOf({ retryPolicy: { maxAttempts: 3, backoff: "20s" } });
@@ -133,7 +133,7 @@ test("retry: what is retried, how often and after which delay", () => {
   expect(backoffAfter(only, 1)).toBe(1000);
 });
 
-test("mode, timeout and ends", () => {
+test("reports the mode, the timeout and whether a Run has ended", () => {
   expect(modeOf({})).toBe("task");
   expect(modeOf({ mode: { session: {} } })).toBe("session");
   expect(modeOf({ mode: { function: { handler: "a.b" } } })).toBe("function");
@@ -146,7 +146,7 @@ test("mode, timeout and ends", () => {
   expect((["Waiting", "Suspended", "Stopping", undefined] as const).some(hasEnded)).toBe(false);
 });
 
-test("paths of fields read as people write them", () => {
+test("field paths use the conventional notation", () => {
   expect(fieldPath("spec", "jobs", "build-it", "steps", 0, "continue-on-error")).toBe(
     "spec.jobs.build-it.steps[0].continue-on-error",
   );

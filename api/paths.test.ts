@@ -92,12 +92,12 @@ const badNames: Record<string, { name: string; message: RegExp }> = {
   "invalid UTF-8": { name: "\ufffd", message: /UTF-8/ },
 };
 
-test.each(Object.entries(badNames))("rejected as the name of an artifact: %s", (_, { name, message }) => {
+test.each(Object.entries(badNames))("rejected as an artifact name: %s", (_, { name, message }) => {
   expect(checkArtifactName(name)?.message).toMatch(message);
 });
 
 test.each(["dist.tgz", "n".repeat(255), "größe 1.txt", ".env", "-", "a..b"])(
-  "accepted as the name of an artifact: %s",
+  "accepted as an artifact name: %s",
   (name) => {
     expect(checkArtifactName(name)).toBeUndefined();
   },

@@ -4,7 +4,7 @@
 export const maxPathBytes = 4096;
 /** Longest single name in bytes (Linux NAME_MAX). */
 export const maxNameBytes = 255;
-/** Directory of the platform inside a working directory or workspace; users may not name anything below it. */
+/** The directory that kruntimes reserves in a working directory or workspace. User paths must not point into it. */
 export const reservedDirectory = ".kruntimes";
 
 export interface PathViolation {
@@ -18,7 +18,7 @@ export function withoutDotPrefix(path: string): string {
   return path.replace(/^(\.\/)+(?=[^/])/, "");
 }
 
-/** Checks a path that a user wrote, meant to lie below the working directory. */
+/** Checks that a user-supplied path is inside the working directory. */
 export function checkRelativePath(path: string): PathViolation | undefined {
   if (path === "")
     return { message: "the path is empty", advice: "Specify a file or directory inside the working directory." };
@@ -40,7 +40,7 @@ export function checkRelativePath(path: string): PathViolation | undefined {
   return undefined;
 }
 
-/** Checks the name of one artifact: a single component that every store and file system can hold. */
+/** Checks that an artifact name is a single path component that every store and file system supports. */
 export function checkArtifactName(name: string): PathViolation | undefined {
   if (name === "") return { message: "the name is empty", advice: "Give the file a name." };
   const text = checkText(name, "name");
@@ -88,12 +88,12 @@ function checkSegment(path: string, segment: string): PathViolation | undefined 
   return undefined;
 }
 
-/** Whether a file system could take a name for {@link reservedDirectory}. */
+/** Whether a file system could treat a name as equal to {@link reservedDirectory}. */
 export function isReservedName(name: string): boolean {
   return fold(name) === reservedDirectory;
 }
 
-/** Volumes that fold case, or skip invisible characters, would take such names for the same directory. */
+/** Volumes that fold case or ignore invisible characters would treat such names as the same directory. */
 function fold(name: string): string {
   return name
     .normalize("NFKC")

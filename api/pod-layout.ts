@@ -6,7 +6,7 @@ export const podContainers = {
   runtime: "runtime",
   /** The agent, a native sidecar. */
   agent: "runtimed",
-  /** The init container that brings the executor into the user's image. */
+  /** The init container that copies the executor into the Pod for the user's image to run. */
   injector: "kruntimes-injector",
 } as const;
 
@@ -18,15 +18,15 @@ export const podVolumes = {
   /** Directory of the executor's socket. */
   socket: "socket",
   artifactStore: "artifact-store",
-  /** The Secret of a bucket, in the agent only. */
+  /** The Secret with the bucket's credentials. Mounted only in the agent. */
   storeCredentials: "kruntimes-store-credentials",
-  /** Logs on their way into the store, in the agent only. */
+  /** Logs that are waiting to be uploaded to the store. Mounted only in the agent. */
   logSpool: "kruntimes-log-spool",
   /** The volume in which the agent of an isolated Pod records that the Pod has been used. */
   agentState: "kruntimes-agent-state",
   /** The agent's token. */
   token: "token",
-  /** Temporary files of the agent, whose root is read-only. */
+  /** Temporary files of the agent, whose root file system is read-only. */
   agentTmp: "agent-tmp",
 } as const;
 
@@ -38,7 +38,7 @@ export const podPaths = {
   artifactStore: "/artifacts",
 } as const;
 
-/** A thing that Runs may refer to when their Runtime lists it. */
+/** A kind of object that Runs may refer to if their Runtime lists the object. */
 export type ReferenceKind = "Secret" | "ConfigMap";
 
 /**
@@ -56,9 +56,9 @@ export const referencePaths = {
 export const podPorts = {
   /** Probes, metrics and the drain hook of the agent. */
   agent: 10843,
-  /** Stored artifacts, on the Pod's own 127.0.0.1: reached by `pods/portforward` only. */
+  /** Serves stored artifacts on the Pod's 127.0.0.1, so it is reachable only through `pods/portforward`. */
   artifacts: 10844,
-  /** Sessions, functions and kept logs: mutual TLS, for the run-extension-api and the gateway only. */
+  /** Serves sessions, functions and stored logs over mutual TLS, only to the run-extension-api and the gateway. */
   services: 10845,
 } as const;
 

@@ -1,4 +1,4 @@
-/** Multipliers of Kubernetes quantities that can give whole numbers. */
+/** The Kubernetes quantity suffixes that can produce integers, with their multipliers. */
 const suffixes: Readonly<Record<string, bigint>> = {
   "": 1n,
   m: 1n,
@@ -23,8 +23,8 @@ const form = /^\+?(\d+(?:\.\d*)?|\.\d+)([eE][+-]?\d{1,2})?(m|k|M|G|T|P|Ki|Mi|Gi|
 export type Amounts = Readonly<Record<string, number>>;
 
 /**
- * The value of a quantity that is a whole number of 0 or more: `2`, `"2"`, `"2k"`, `"1Ki"`, `"2000m"`. Anything else
- * (`"500m"`, `-1`, `"two"`, beyond 2^53) is `undefined`: logical capacity is counted, not measured.
+ * Parses a quantity that is a non-negative integer, such as `2`, `"2"`, `"2k"`, `"1Ki"` or `"2000m"`. Returns `undefined` for
+ * anything else (`"500m"`, `-1`, `"two"`, values above 2^53), because logical capacity is a count.
  */
 export function wholeNumber(quantity: number | string): number | undefined {
   if (typeof quantity === "number" && Number.isSafeInteger(quantity) && quantity > 0) return quantity;
@@ -32,10 +32,10 @@ export function wholeNumber(quantity: number | string): number | undefined {
   const match = text.length > maxLength ? null : form.exec(text);
   if (match === null) return undefined;
   const [, digits = "", exponent = "", suffix = ""] = match;
-  if (exponent !== "" && suffix !== "") return undefined; // Kubernetes reads one or the other
+  if (exponent !== "" && suffix !== "") return undefined; // Kubernetes accepts an exponent or a suffix, but not both
   const [whole = "", fraction = ""] = digits.split(".");
   const power = Number(exponent.slice(1)) - fraction.length - (suffix === "m" ? 3 : 0);
-  // Whole numbers throughout: in floating point 1.001k would be a little less than 1001.
+  // Use integer arithmetic, because in floating point 1.001k would be slightly less than 1001.
   const over = BigInt(whole + fraction) * (suffixes[suffix] ?? 1n) * 10n ** BigInt(Math.max(0, power));
   const under = 10n ** BigInt(Math.max(0, -power));
   const value = Number(over / under);

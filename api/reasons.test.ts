@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { finalRunFailures, reasonGroups, reasons, retryableRunFailures, runFailureReasons } from "./reasons.ts";
 
-test("every reason is one word with a sentence of meaning and one of advice", () => {
+test("every reason is one word, with a one-sentence meaning and one sentence of advice", () => {
   for (const [name, { meaning, advice }] of Object.entries(reasons)) {
     expect(name).toMatch(/^[A-Z][A-Za-z]{2,62}$/);
     expect(meaning, name).toMatch(/^[A-Z].*\.$/);
@@ -9,14 +9,14 @@ test("every reason is one word with a sentence of meaning and one of advice", ()
   }
 });
 
-test("every reason is in one group, WorkspaceLost in two: a Run waits for it or fails by it", () => {
+test("every reason is in one group, except WorkspaceLost, which is a waiting and a failure reason", () => {
   const grouped = reasonGroups.flatMap((group) => group.reasons);
   const twice = grouped.filter((name, index) => grouped.indexOf(name) !== index);
   expect(twice).toEqual(["WorkspaceLost"]);
   expect(new Set(grouped)).toEqual(new Set(Object.keys(reasons)));
 });
 
-test("every failure either can be cured by another attempt or never is retried", () => {
+test("every failure reason is either retryable or final", () => {
   expect([...retryableRunFailures, ...finalRunFailures].sort()).toEqual([...runFailureReasons].sort());
   expect(retryableRunFailures).toContain("PodDeleted");
   expect(retryableRunFailures).not.toContain("Cancelled");

@@ -7,7 +7,7 @@ import { RecordLine, recordsOf } from "./record-line.ts";
 const bytes = fc.oneof(
   fc.uint8Array({ maxLength: 60 }),
   fc.string({ unit: "binary", maxLength: 60 }).map((text) => Buffer.from(text)),
-  // What is meant to be taken for the end of a record, or for another one.
+  // Strings that are designed to be mistaken for the end of a record or for another record.
   fc
     .array(
       fc.constantFrom(
@@ -47,7 +47,7 @@ const record: fc.Arbitrary<LogRecord> = fc
     ...(last && { last }),
   }));
 
-test("a line is read as what it was made of, and shown as it would be written", () => {
+test("a line parses to its original record and is rendered as that record would be encoded", () => {
   fc.assert(
     fc.property(record, fc.boolean(), (one, isCut) => {
       const line = isCut ? encodeRecord(one).slice(0, -1) : encodeRecord(one);
@@ -63,7 +63,7 @@ test("a line is read as what it was made of, and shown as it would be written", 
   );
 });
 
-/** Lines of one stream as an agent makes them of what a program wrote: each record tells where in the stream it ends. */
+/** The records that an agent creates from one stream of a program's output. Each record carries its end offset in the stream. */
 const output: fc.Arbitrary<readonly LogRecord[]> = fc
   .record({
     seq: fc.integer({ min: 1, max: 1e9 }),
@@ -83,7 +83,7 @@ const output: fc.Arbitrary<readonly LogRecord[]> = fc
     let end = begin;
     return lines.map(({ bytes, kind }, index): LogRecord => {
       const partial = kind === "p";
-      // Where a secret was masked the stream is longer than what is shown; there may also be words of the platform in between.
+      // A masked secret makes the stream longer than the displayed text. System records may also appear in between.
       end += bytes.length + (partial ? 0 : 1) + (kind === "m" ? 7 : 0);
       return {
         run: "8d7b9a54-3f0e-4a57-9b36-5c5f4ef0c2a1",
@@ -98,14 +98,14 @@ const output: fc.Arbitrary<readonly LogRecord[]> = fc
     });
   });
 
-test("records that share lines are read as what they were", () => {
+test("records that share lines are read back unchanged", () => {
   fc.assert(
     fc.property(output, (records) => {
       const lines = encodeRecords(records).map(String);
       expect(lines.flatMap(recordsOf)).toEqual(records);
       for (const line of lines) expect(Buffer.byteLength(line)).toBeLessThanOrEqual(maxLineBytes);
       const read = lines.flatMap((line) => RecordLine.read(line));
-      // Each is shown as if it had a line of its own.
+      // Each record is rendered as if it were on a separate line.
       const alone = records.flatMap((record) => RecordLine.read(encodeRecord(record)));
       expect(read).toEqual(alone);
     }),
@@ -113,7 +113,7 @@ test("records that share lines are read as what they were", () => {
   );
 });
 
-test("short lines that came together share a line up to its full length, others do not", () => {
+test("only short lines that arrive together share a log line, up to its maximum length", () => {
   const line = (index: number, message: string, more?: Partial<LogRecord>): LogRecord => {
     const end = (index + 1) * (message.length + 1);
     return { run: "u", attempt: 1, seq: index + 1, time: "t", stream: "stdout", message, end, ...more };
@@ -133,13 +133,13 @@ test("short lines that came together share a line up to its full length, others 
   expect(sizes(three({ seq: 9 }))).toEqual([1, 1, 1]);
 });
 
-test("half a line is none, whatever comes after it", () => {
+test("a truncated line yields no records, whatever follows it", () => {
   fc.assert(
     fc.property(output, output, fc.nat(), (ones, others, at) => {
       const [line = ""] = encodeRecords(ones).join("").split("\n");
       const half = line.slice(0, at % line.length);
       expect(RecordLine.read(half)).toEqual([]);
-      // As the first half of a line that was broken off, and the line that came next.
+      // Simulates the first half of an interrupted line, followed by the next line.
       const [next = ""] = encodeRecords(others).join("").split("\n");
       if (half !== "") expect(RecordLine.read(half + next)).toEqual([]);
     }),
@@ -169,11 +169,11 @@ const bad: Record<string, string> = {
   "a list that is not closed": shared('["a","b"'),
 };
 
-test.each(Object.entries(bad))("no record: %s", (_, line) => {
+test.each(Object.entries(bad))("not a record: %s", (_, line) => {
   expect(RecordLine.read(line)).toEqual([]);
 });
 
-test("the records of a shared line begin and end where the one before ends", () => {
+test("each record of a shared line begins where the previous record ends", () => {
   const read = RecordLine.read(shared('["a","b"]'));
   expect(read.map(({ seq, end, bytes }) => ({ seq, end, bytes }))).toEqual([
     { seq: 2, end: 2, bytes: 2 },

@@ -18,7 +18,10 @@ export class RecordLine {
   readonly members: string;
   /** The number of bytes that the Run wrote: the message, plus its newline if the line is complete. */
   readonly bytes: number;
-  /** More than 1 from {@link RecordLine.together} only: then `seq` and `end` are of the last record, and `members` has `messages`. */
+  /**
+   * Greater than 1 only in the result of {@link RecordLine.together}. In that case, `seq` and `end` belong to the last record,
+   * and `members` contains `messages`.
+   */
   count = 1;
 
   // biome-ignore lint/complexity/useMaxParams: made for every line of a log, where an object of options would be one more
@@ -47,7 +50,7 @@ export class RecordLine {
     return record === undefined ? [] : [record];
   }
 
-  /** All records of a shared line as one, with nothing made for each of them; undefined for any other line. */
+  /** Reads all records of a shared line as one value, without allocating per record. Returns undefined for any other line. */
   static together(line: string): RecordLine | undefined {
     const scan = new Scan(line);
     const head = headOf(scan);
@@ -58,7 +61,7 @@ export class RecordLine {
       if (!scan.passString()) return undefined;
       count++;
     } while (scan.pass(","));
-    // Less two quotes for each and the commas between, and with their newlines.
+    // Subtract two quotes per message and the commas between messages, and add the newlines.
     const bytes = textBytes(scan.from(start)) - 2 * count + 1;
     if (count === 1 || !scan.pass("]")) return undefined;
     const members = scan.from(head.membersAt);
@@ -81,7 +84,7 @@ export class RecordLine {
     return new RecordLine(head, head.seq, members, bytes, end, last);
   }
 
-  /** Several records that have all but `seq`, message and `end` in common, and follow each other in their stream. */
+  /** Reads consecutive records of one stream that share all fields except `seq`, the message and `end`. */
   static #readShared(scan: Scan, head: Head): RecordLine[] {
     const messages: string[] = [];
     do {
@@ -104,7 +107,7 @@ export class RecordLine {
     });
   }
 
-  /** The same of a record that has no line yet. */
+  /** Creates a RecordLine from a record that has not been encoded yet. */
   static of(record: LogRecord): RecordLine {
     return RecordLine.read(encodeRecord(record))[0] as RecordLine;
   }
@@ -116,7 +119,7 @@ export class RecordLine {
   }
 }
 
-/** The records of a line, with or without its newline; none of anything else. */
+/** Returns the records in a line, with or without its newline. Returns no records for any other input. */
 export const recordsOf = (line: string): readonly LogRecord[] => RecordLine.read(line).map((record) => record.record());
 
 /** The fields that precede the message or messages. */

@@ -13,7 +13,7 @@ export interface Reference {
 /** For each kind, the Runtime field that lists the objects that Runs may refer to. */
 export const listedIn = { Secret: "secrets", ConfigMap: "configMaps" } as const satisfies Record<ReferenceKind, string>;
 
-/** Everything that a Run refers to. */
+/** Returns every object that a Run refers to. */
 export function referencesOf({ spec }: Pick<Run, "spec">): readonly Reference[] {
   const found: Reference[] = [];
   const credentials = spec.source?.credentialsSecretName;
@@ -31,15 +31,15 @@ export function referencesOf({ spec }: Pick<Run, "spec">): readonly Reference[] 
   return found;
 }
 
-/** Whether Runs of the Runtime may refer to it. */
+/** Whether the Runtime's Runs may refer to the object. */
 export function isListed(runtime: Pick<RuntimeSpec, "secrets" | "configMaps">, { kind, name }: Reference): boolean {
   return (runtime[listedIn[kind]] ?? []).includes(name);
 }
 
-/** `Secret/NAME` or `ConfigMap/NAME`. */
+/** Returns `Secret/NAME` or `ConfigMap/NAME`. */
 export const referenceKey = ({ kind, name }: Pick<Reference, "kind" | "name">): string => `${kind}/${name}`;
 
-/** The {@link referenceKey}s of all that Runs of the Runtime may refer to. */
+/** Returns the {@link referenceKey} of every object that the Runtime's Runs may refer to. */
 export function listedKeys(runtime: Pick<RuntimeSpec, "secrets" | "configMaps">): string[] {
   return (["Secret", "ConfigMap"] as const).flatMap((kind) =>
     (runtime[listedIn[kind]] ?? []).map((name) => referenceKey({ kind, name })),

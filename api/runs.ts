@@ -9,7 +9,7 @@ import { parseTime } from "./time.ts";
 
 const terminal: ReadonlySet<RunPhase> = new Set(["Succeeded", "Failed", "Timeout", "Cancelled"]);
 
-/** Whether a Run in that phase has ended; a Run without a phase is Pending. */
+/** Whether a Run in the given phase has ended. A Run without a phase is Pending. */
 export function isTerminal(phase: RunPhase | undefined): boolean {
   return phase !== undefined && terminal.has(phase);
 }
@@ -40,7 +40,7 @@ export function modeOf(spec: Pick<RunSpec, "mode">): "task" | "function" | "sess
 }
 
 export interface Retry {
-  /** Attempts in all, from 1. */
+  /** The total number of attempts, at least 1. */
   readonly maxAttempts: number;
   /** Delay before the second attempt in milliseconds. */
   readonly backoffMs: number;
@@ -52,7 +52,7 @@ export interface Retry {
 export const defaultBackoffMs = 1000;
 export const maxBackoffMs = 60_000;
 
-/** The retry policy after defaults: one attempt, 1 s, every reason that can be retried. */
+/** Returns the retry policy with defaults applied. The defaults are one attempt, a 1 s delay and all retryable reasons. */
 export function retryOf(spec: Pick<RunSpec, "retryPolicy">): Retry {
   const policy = spec.retryPolicy;
   return {
@@ -62,7 +62,7 @@ export function retryOf(spec: Pick<RunSpec, "retryPolicy">): Retry {
   };
 }
 
-/** Whether an attempt of that number that failed for that reason is followed by another one. */
+/** Whether the given attempt is retried after it fails for the given reason. */
 export function isRetried(retry: Retry, attempt: number, reason: RunFailureReason): boolean {
   if (attempt >= retry.maxAttempts || finalRunFailures.has(reason)) return false;
   const names = [reason, ...(kindOf[reason] ?? [])];
@@ -75,10 +75,16 @@ const kindOf: Partial<Record<RunFailureReason, readonly RunFailureReason[]>> = {
   PodOutOfMemory: ["AttemptLost"],
 };
 
-/** So often the memory that others took costs a Run no attempt. Not for ever: it may be the one to blame, and too quick to be seen. */
+/**
+ * How often a Run can fail because other Runs used up the memory, without losing an attempt. There is a limit because the Run
+ * may be the cause itself, and allocate too quickly to be detected.
+ */
 const maxExcused = 3;
 
-/** The policy with one attempt more for each that a Run lost for the memory of others, the one that fails now included. */
+/**
+ * Returns the policy with one extra attempt for each attempt that failed because other Runs used up the memory, including the
+ * current attempt.
+ */
 export function withExcused(
   retry: Retry,
   { attempts = [] }: Pick<RunStatus, "attempts">,
@@ -89,16 +95,19 @@ export function withExcused(
   return { ...retry, maxAttempts: retry.maxAttempts + Math.min(lost, maxExcused), ...(isExcused && { reasons: [] }) };
 }
 
-/** When the attempt of a Run is out of time, milliseconds since the epoch; undefined without a limit, and before its claim. */
+/**
+ * Returns the deadline of a Run's attempt, in milliseconds since the epoch. Returns undefined if the Run has no timeout or has
+ * not been claimed.
+ */
 export function deadlineOf({ spec, status }: Pick<Run, "spec" | "status">): number | undefined {
   const [timeout, start] = [timeoutOf(spec), parseTime(status?.startTime)];
   return timeout === undefined || start === undefined ? undefined : start + timeout;
 }
 
-/** Delay in milliseconds after the failure of that attempt (from 1): doubles each time, at most 60 s. */
+/** Returns the delay in milliseconds after the given attempt (counted from 1) fails. The delay doubles each time, up to 60 s. */
 export function backoffAfter(retry: Retry, attempt: number): number {
   return Math.min(maxBackoffMs, retry.backoffMs * 2 ** Math.max(0, attempt - 1));
 }
 
-/** An agent that has not ended an attempt this long after its deadline is taken for lost, milliseconds. */
+/** An agent is considered lost if it has not ended an attempt this many milliseconds after the deadline. */
 export const silenceMs = 60_000;

@@ -18,12 +18,12 @@ export function capacityOf(spec: Pick<RuntimeSpec, "capacity">): Amounts | undef
   return wholeNumbers({ runs: defaultRuns, ...spec.capacity?.resources });
 }
 
-/** Warm Pods of the pool. */
+/** Returns the number of warm Pods in the pool. */
 export function replicasOf(spec: Pick<RuntimeSpec, "replicas">): number {
   return spec.replicas ?? 1;
 }
 
-/** Longest time in milliseconds that a Pod being replaced keeps its work. */
+/** Returns how long a Pod that is being replaced may keep its work, in milliseconds. */
 export function drainTimeoutOf(spec: Pick<RuntimeSpec, "drain">): number {
   return parseDuration(spec.drain?.timeout) ?? defaultDrainMs;
 }

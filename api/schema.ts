@@ -21,12 +21,15 @@ export function Enum<const T extends readonly string[]>(values: T, options: Sche
   return Type.Unsafe<T[number]>({ ...options, type: "string", enum: [...values] });
 }
 
-/** A map with free keys; `maxProperties` bounds it. */
+/** A map with arbitrary keys. `maxProperties` limits its size. */
 export function MapOf<T extends TSchema>(value: T, options: SchemaOptions = {}): TUnsafe<Record<string, Static<T>>> {
   return Type.Unsafe<Record<string, Static<T>>>({ ...options, type: "object", additionalProperties: value });
 }
 
-/** An object with any members: kept as it is, not described further. CEL rules see the object, not its members. */
+/**
+ * An object with arbitrary members, which is stored unchanged and has no further schema. CEL rules can see the object but not
+ * its members.
+ */
 export function Opaque(options: SchemaOptions = {}): TUnsafe<Record<string, unknown>> {
   return Type.Unsafe<Record<string, unknown>>({
     ...options,
@@ -64,7 +67,7 @@ export const Time = (description: string) => Type.String({ description, format: 
 
 const segment = "([^/.\\x00][^/\\x00]*|\\.[^/.\\x00][^/\\x00]*|\\.\\.[^/\\x00]+)";
 
-/** Patterns that several fields share; the reference calls them by a word. */
+/** Patterns that several fields share. The API reference refers to them by name. */
 export const patterns = {
   duration: "^([0-9]+(\\.[0-9]+)?(ms|s|m|h))+$",
   subdomain: "^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$",
@@ -74,7 +77,7 @@ export const patterns = {
   dataKey: "^\\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$",
 } as const;
 
-/** A duration as Go writes it: `90s`, `5m`, `1h30m`, `250ms`. */
+/** A Go-style duration, such as `90s`, `5m`, `1h30m` or `250ms`. */
 export const Duration = (description: string) =>
   Type.String({ description, pattern: patterns.duration, maxLength: 32 });
 
@@ -127,7 +130,7 @@ export const Conditions = () =>
 export const ObservedGeneration = () =>
   Type.Optional(Type.Integer({ description: "Generation of the object that this status reflects.", format: "int64" }));
 
-/** Rules that a field of a spec never changes, appears or disappears. */
+/** Returns rules that prevent the given spec fields from being changed, added or removed. */
 export function immutable(...fields: readonly string[]): CelRule[] {
   return fields.map((field) => ({
     rule: `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,

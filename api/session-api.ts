@@ -1,7 +1,9 @@
 /**
- * The Session API: a WebSocket at `sessions.kruntimes.io/v1alpha1`, and the messages on it. Shared by server and clients.
+ * The Session API, which is a WebSocket at `sessions.kruntimes.io/v1alpha1`, and its messages. Shared by the server and its
+ * clients.
  *
- * Every message is one line of JSON; where it carries bytes, a line feed and the bytes follow. Text and binary frames are read alike.
+ * Every message is one line of JSON. If the message has a payload, a line feed and the payload bytes follow. Text and binary
+ * frames are treated the same.
  */
 export const sessionsGroup = "sessions.kruntimes.io";
 export const sessionsVersion = "v1alpha1";
@@ -13,7 +15,7 @@ export const sessionProtocol = "v1.sessions.kruntimes.io";
 export const sessionPath = (namespace: string, run: string): string =>
   `${sessionsRoot}/${sessionsVersion}/namespaces/${encodeURIComponent(namespace)}/runs/${encodeURIComponent(run)}/session`;
 
-/** Largest message in bytes; bytes of files and input come in as many as it takes. */
+/** The maximum message size in bytes. File contents and input are split across as many messages as needed. */
 export const maxSessionMessageBytes = 1024 * 1024;
 /** The maximum number of payload bytes that kruntimes sends in one message. */
 export const sessionChunkBytes = 64 * 1024;
@@ -26,7 +28,7 @@ export const sessionCloseCodes = {
   malformed: 4001,
   /** A message was larger than {@link maxSessionMessageBytes}. */
   tooLarge: 1009,
-  /** The agent of the Pod ends or restarts: connect again. */
+  /** The Pod's agent is shutting down or restarting. The client should reconnect. */
   goingAway: 1001,
 } as const;
 
@@ -35,7 +37,7 @@ export interface TerminalSize {
   readonly rows: number;
 }
 
-/** A program. Exactly one of `argv` and `shell`. */
+/** A program to run. Set exactly one of `argv` and `shell`. */
 export interface CommandOperation {
   readonly argv?: readonly string[];
   /** A command string. It runs in bash if the image has bash, and in `sh` otherwise. */
@@ -44,11 +46,14 @@ export interface CommandOperation {
   readonly directory?: string;
   /** Environment variables in addition to the Run's variables. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Standard input comes by `input` messages. */
+  /** Whether standard input arrives in `input` messages. */
   readonly input?: boolean;
-  /** Runs it on a terminal of that size. Such a command waits for no other. */
+  /** Runs the command on a terminal of this size. A terminal command does not wait for other commands. */
   readonly terminal?: TerminalSize;
-  /** Runs it beside the queue and without a default timeout. While no client is attached, only its latest output is kept. */
+  /**
+   * Runs the command outside the queue and without a default timeout. While no client is attached, only its latest output is
+   * kept.
+   */
   readonly background?: boolean;
   /** Milliseconds, including the time in the queue. The default is the session's `operationTimeout`. */
   readonly timeoutMs?: number;
@@ -57,7 +62,7 @@ export interface CommandOperation {
 /** An operation in a session. Exactly one field must be set. See docs/session-files.md for the rules on paths. */
 export interface SessionOperation {
   readonly command?: CommandOperation;
-  /** Its bytes come as output. */
+  /** The file's contents are returned as output. */
   readonly readFile?: { readonly path: string; readonly offset?: number; readonly length?: number };
   /**
    * The contents arrive in `input` messages. Readers see either the old or the new file, never a partial file. With `append`, the
@@ -69,7 +74,7 @@ export interface SessionOperation {
   readonly remove?: { readonly path: string };
   readonly rename?: { readonly from: string; readonly to: string };
   readonly copy?: { readonly from: string; readonly to: string };
-  /** A tar archive, plain or compressed with gzip, comes by `input` messages and is unpacked into the directory. */
+  /** Unpacks a tar archive into the directory. The archive arrives in `input` messages and may be compressed with gzip. */
   readonly extract?: { readonly path: string };
 }
 
@@ -81,13 +86,13 @@ export type ClientMessage =
   | { readonly type: "send"; readonly id: string; readonly operation: SessionOperation; readonly after?: number }
   /** Attaches to an existing operation without resending it. */
   | { readonly type: "attach"; readonly id: string; readonly after?: number }
-  /** More input (in the bytes of the message), `offset` bytes after its beginning. */
+  /** The payload is the next chunk of input, which starts at byte `offset`. */
   | { readonly type: "input"; readonly id: string; readonly offset: number; readonly end?: boolean }
   | { readonly type: "resize"; readonly id: string; readonly columns: number; readonly rows: number }
-  /** The client has the events up to `seq`: they need not be kept. */
+  /** The client has received the events up to `seq`, so the server can discard them. */
   | { readonly type: "acknowledge"; readonly id: string; readonly seq: number }
   | { readonly type: "cancel"; readonly id: string }
-  /** Answered with `operations`. */
+  /** The server responds with `operations`. */
   | { readonly type: "list" };
 
 export interface SessionFile {
@@ -119,15 +124,15 @@ export interface SessionResult {
 
 /** The reason why an operation failed. */
 export type SessionFailure =
-  /** The request makes no sense. */
+  /** The request is invalid. */
   | "Invalid"
-  /** Too many commands wait already: try again. */
+  /** Too many commands are already queued. Try again. */
   | "QueueFull"
-  /** The session ends and takes nothing new. */
+  /** The session is ending and accepts no new operations. */
   | "Finalizing"
   | "TimedOut"
   | "Cancelled"
-  /** The same id was used for something else. */
+  /** The ID was already used for a different operation. */
   | "Conflict"
   /** The operation already finished and its events have been discarded. It was not run again. */
   | "AlreadyDone"
@@ -140,9 +145,12 @@ export type SessionFailure =
 
 export type ServerMessage =
   | { readonly type: "accepted"; readonly id: string }
-  /** A command runs. */
+  /** The command has started. */
   | { readonly type: "started"; readonly id: string; readonly seq: number }
-  /** Bytes of a stream follow. Events of an operation are numbered from 1; a gap means that unread output of a background command was discarded. */
+  /**
+   * The payload is output from a stream. An operation's events are numbered from 1. A gap means that unread output of a
+   * background command was discarded.
+   */
   | { readonly type: "output"; readonly id: string; readonly seq: number; readonly stream: "stdout" | "stderr" }
   | { readonly type: "completed"; readonly id: string; readonly seq: number; readonly result: SessionResult }
   | {
@@ -152,7 +160,7 @@ export type ServerMessage =
       readonly reason: SessionFailure;
       readonly message: string;
     }
-  /** The session has so many bytes of input, which need not be sent again. */
+  /** The session has received this many bytes of input, which do not need to be resent. */
   | { readonly type: "taken"; readonly id: string; readonly offset: number }
   | { readonly type: "operations"; readonly operations: readonly OperationInfo[] };
 
@@ -167,7 +175,7 @@ export interface OperationInfo {
 
 const lineFeed = 0x0a;
 
-/** A message as bytes. */
+/** Encodes a message as bytes. */
 export function encodeMessage(message: ClientMessage | ServerMessage, data?: Uint8Array): Buffer {
   const head = JSON.stringify(message);
   return data === undefined ? Buffer.from(head) : Buffer.concat([Buffer.from(`${head}\n`), data]);

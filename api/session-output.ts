@@ -1,13 +1,13 @@
 /** Limits the unread output that is kept for a background command. The agent and the client apply the same rule. */
 
-/** Below the 256 KiB at which the executor pauses a command, by at least one event. */
+/** At least one event below the 256 KiB at which the executor pauses a command. */
 const highWaterBytes = 192 * 1024;
 /** Output is discarded in batches, because each batch costs a message. */
 const lowWaterBytes = 128 * 1024;
-/** The executor counts each event as this much more than its data. */
+/** The overhead that the executor adds to each event's data size. */
 const eventOverheadBytes = 128;
 
-/** How many of the oldest events to discard. */
+/** Returns how many of the oldest events to discard. */
 export function unreadOutputToDiscard(events: readonly { readonly seq: number; readonly data?: Uint8Array }[]): number {
   const sizes = events.map(({ data }) => eventOverheadBytes + (data?.byteLength ?? 0));
   let total = sizes.reduce((sum, size) => sum + size, 0);

@@ -1,10 +1,10 @@
-/** Bound of `status.message` in the schemas, in characters. */
+/** The maximum length of `status.message` in the schemas, in characters. */
 export const maxMessageLength = 4096;
 
-/** Bound of the message of a condition. */
+/** The maximum length of a condition's message. */
 export const maxConditionMessageLength = 32768;
 
-/** A message that fits its field: its beginning, with a mark when something was cut off. */
+/** Truncates a message to fit its field, and appends an ellipsis if it was truncated. */
 export function clip(message: string, length = maxMessageLength): string {
   if (message.length <= length) return message;
   // Never split a surrogate pair, because the API server rejects invalid UTF-8.

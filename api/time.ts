@@ -1,8 +1,8 @@
 const form = /^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(\.\d+)?([Zz]|[+-]\d\d:\d\d)$/;
 
 /**
- * RFC 3339 with microseconds in UTC for milliseconds since the epoch. A double holds today's times to a quarter of a microsecond, so
- * the fraction is rounded: cutting it would make {@link parseTime} and this lose a microsecond with each round.
+ * Formats milliseconds since the epoch as RFC 3339 in UTC, with microseconds. A double holds current times to a quarter of a
+ * microsecond, so the fraction is rounded. Truncating it would lose a microsecond on each round trip through {@link parseTime}.
  */
 export function timestamp(epochMs: number): string {
   const wholeMs = Math.floor(epochMs);
@@ -20,7 +20,7 @@ export function parseTime(text: string | undefined): number | undefined {
   const [, date, time, fraction = "", zone = "Z"] = match;
   const seconds = Date.parse(`${date}T${time}${zone.toUpperCase()}`);
   if (Number.isNaN(seconds)) return undefined;
-  // Date.parse cuts at milliseconds; whole microseconds keep parse and print inverse to each other.
+  // Date.parse truncates to milliseconds. Using whole microseconds lets parsing and formatting round-trip.
   const micros = fraction === "" ? 0 : Number(fraction.slice(1, 7).padEnd(6, "0"));
   return seconds + micros / 1000;
 }

@@ -6,10 +6,10 @@ import { formatFieldError } from "./field-error.ts";
 import type { KubeObject } from "./meta.ts";
 import { newlyUnsupported, type Unsupported, unsupported, unsupportedEntries } from "./unsupported.ts";
 
-/** Values among which every condition of the table finds one that it means. */
+/** Sample values. Every condition in the table matches at least one of them. */
 const samples: readonly unknown[] = [{}, ["a"], "Drain", "Custom"];
 
-/** An object in which the field of the entry has that value; lists and maps on the way have one member. */
+/** Builds an object in which the entry's field has the given value. Lists and maps along the path have one member. */
 function objectWith(entry: Unsupported, value: unknown): { object: KubeObject; path: string } {
   const segments = entry.path.split(".");
   let node = value;
@@ -23,7 +23,7 @@ function objectWith(entry: Unsupported, value: unknown): { object: KubeObject; p
 }
 
 test.each(unsupportedEntries.map((entry) => [`${entry.kind} ${entry.path}`, entry] as const))(
-  "%s is refused with its path and advice",
+  "%s is rejected with its path and advice",
   (_, entry) => {
     const value = samples.find((sample) => entry.when?.(sample) ?? true);
     const { object, path } = objectWith(entry, value);
@@ -48,7 +48,7 @@ test("a supported value is not rejected", () => {
   expect(unsupported("Runtime", runtime)).toEqual([]);
 });
 
-test("the path names the very job and step", () => {
+test("the path identifies the exact job and step", () => {
   const workflow = { metadata: { uid: "uid", name: "a" }, spec: { jobs: { lint: {}, "build-it": { snapshot: "x" } } } };
   expect(unsupported("Workflow", workflow)).toMatchObject([{ path: "spec.jobs.build-it.snapshot" }]);
   const action = { metadata: { uid: "uid", name: "a" }, spec: { steps: [{ run: "true" }, { suspend: {} }] } };

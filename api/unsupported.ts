@@ -22,7 +22,7 @@ export const unsupportedEntries: readonly Unsupported[] = [
   ...goEntries,
 ];
 
-/** Everything in the object that no code honours, with the path of each field. */
+/** Returns an error, with the field's path, for every unsupported field in the object. */
 export function unsupported(kind: Kind, object: KubeObject): FieldError[] {
   return unsupportedEntries
     .filter((entry) => entry.kind === kind)

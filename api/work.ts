@@ -1,7 +1,7 @@
 /** An interruptible computation. It yields wherever it can be interrupted. */
 export type Work<T> = Generator<void, T>;
 
-/** Does it at one go. */
+/** Runs the computation to completion without interruption. */
 export function finish<T>(work: Work<T>): T {
   for (;;) {
     const step = work.next();

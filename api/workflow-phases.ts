@@ -33,11 +33,14 @@ const ended: ReadonlySet<JobPhase | StepPhase | WorkflowRunPhase> = new Set([
   "Skipped",
 ]);
 
-/** Whether a WorkflowRun, job or step in that phase has ended; without a phase it has not begun. */
+/** Whether a WorkflowRun, job or step in the given phase has ended. No phase means that it has not started. */
 export function hasEnded(phase: WorkflowRunPhase | JobPhase | StepPhase | undefined): boolean {
   return phase !== undefined && ended.has(phase);
 }
 
-/** Whether the Run that a step names may still have to be created: its name is stored first, `startTime` once it was seen. */
+/**
+ * Whether a step's Run may still need to be created. The Run's name is stored first, and `startTime` is set after the Run has
+ * been observed.
+ */
 export const isUnconfirmed = (step: { readonly startTime?: string; readonly completionTime?: string }): boolean =>
   step.startTime === undefined && step.completionTime === undefined;

@@ -1,4 +1,5 @@
-// What `import "kruntimes"` loads. The first import is evaluated first: an older Node is told so before it fails at a detail.
+// The entry point of `import "kruntimes"`. The first import is evaluated first, so an outdated Node gets a clear error before
+// something else fails.
 import "./library-node.mjs";
 
 export * from "../dist/app/index.mjs";

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The one entry of every server component: `kruntimes COMPONENT`.
+// The single entry point for all server components: `kruntimes COMPONENT`.
 import { launch } from "./launch.mjs";
 
 await launch("kruntimes");

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// kubectl calls it for what may stand next after `kubectl krt`: with the words that are there, the last of them unfinished.
+// kubectl calls this program to complete `kubectl krt`. It passes the words typed so far, and the last word is unfinished.
 import { launch } from "./launch.mjs";
 
 await launch("kubectl_complete-krt");

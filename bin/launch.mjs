@@ -1,14 +1,14 @@
-// Plain JavaScript that older versions of Node can read: it finds one that runs the rest.
+// Plain JavaScript that older versions of Node can parse. It finds a Node that can run the rest of kruntimes.
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { nodePackage, packagedNode, tooOld } from "./node-versions.mjs";
 
 /**
- * Starts a program of ours: in a checkout from its TypeScript source, in an installed package (where Node runs no
- * TypeScript) compiled. An older Node hands over to the one that came with the package.
+ * Starts a kruntimes program. A checkout runs the TypeScript source. An installed package runs the compiled code, because Node
+ * does not run TypeScript there. An older Node delegates to the Node that ships with the package.
  *
- * @param {string} name a file of `programs/`, without its ending
+ * @param {string} name a file in `programs/`, without its extension
  */
 export async function launch(name) {
   const reason = tooOld(name);
@@ -25,13 +25,13 @@ export async function launch(name) {
   handOver(node, name);
 }
 
-/** Runs the same command line with another Node, and ends as it ends. */
+/** Runs the same command line with another Node, and exits the same way as that process. */
 function handOver(node, name) {
   const stdio = process.send === undefined ? "inherit" : ["inherit", "inherit", "inherit", "ipc"];
   const child = spawn(node, [...process.execArgv, ...process.argv.slice(1)], { stdio });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"]) {
     process.on(signal, () => {
-      // What is typed on the terminal reaches both, and a second Ctrl-C has a meaning of its own.
+      // Signals from the terminal reach both processes, and a second Ctrl-C has a different meaning.
       if (signal === "SIGTERM" || signal === "SIGUSR2" || !isInForeground()) child.kill(signal);
       // But `kill -INT` reaches only this process. krt treats SIGALRM as a SIGINT unless it has already received one.
       else if (signal === "SIGINT" && name === "krt") child.kill("SIGALRM");
@@ -46,7 +46,10 @@ function handOver(node, name) {
   });
 }
 
-/** Whether signals of a terminal go to this process: its group is the one in the foreground. See proc_pid_stat(5). */
+/**
+ * Whether this process receives signals from the terminal, which means that its process group is in the foreground. See
+ * proc_pid_stat(5).
+ */
 function isInForeground() {
   const [, , group, , , foreground] = readFileSync("/proc/self/stat", "latin1")
     .replace(/^.*\) /s, "")

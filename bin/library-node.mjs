@@ -1,4 +1,4 @@
-// Refuses to load the library in a Node that is too old for it: an import cannot hand over to another Node, as programs do.
+// Prevents the library from loading in an outdated Node. Unlike a program, an import cannot delegate to another Node.
 import { packagedNode, tooOld } from "./node-versions.mjs";
 
 const reason = tooOld("kruntimes");

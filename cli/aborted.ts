@@ -1,4 +1,4 @@
-/** Whether an interrupt was caused by one of these signals of the operating system. */
+/** Whether one of the given operating system signals caused the interrupt. */
 export const wasAbortedBy = ({ reason }: AbortSignal, ...names: readonly NodeJS.Signals[]): boolean =>
   reason instanceof Error && names.some((name) => name === reason.message);
 

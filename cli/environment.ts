@@ -37,7 +37,7 @@ export interface InputFiles {
 export interface Repository {
   /** The absolute path of the repository root, or the file's directory if it is not in a repository. */
   readonly directory: string;
-  /** Commit, and branch where one is checked out. */
+  /** The commit, and the branch if one is checked out. */
   readonly sha?: string;
   readonly branch?: string;
   /** The default branch of `origin`, or else main or master if one exists. */
@@ -58,7 +58,7 @@ export interface Input {
 
 /** Local files for `krt session cp`. Methods throw Node errors with a `code`. */
 export interface CopyFiles {
-  /** Returns undefined if nothing is there. With `keep`, a link is `Other`, like a pipe, a socket or a device. */
+  /** Returns undefined if the path does not exist. With `keep`, a link is `Other`, like a pipe, a socket or a device. */
   kind(path: string, links?: "follow" | "keep"): Promise<"File" | "Directory" | "Other" | undefined>;
   /** Returns the path of a directory without links, and its sorted entries. `validName` is false for a name that is not UTF-8. */
   list(path: string): Promise<{
@@ -145,7 +145,7 @@ export interface Environment {
   readonly variables: Readonly<Record<string, string | undefined>>;
   /** How the command was called: `krt`, or `kubectl krt` as a plug-in. */
   readonly invokedAs: string;
-  /** @throws CliError when no kubeconfig leads to a cluster */
+  /** @throws CliError if no kubeconfig identifies a cluster */
   connect(choice: ConnectChoice): Promise<Connection>;
   /** Returns the context names in the selected kubeconfig. */
   contexts(file: string | undefined): Promise<readonly string[]>;
@@ -155,6 +155,6 @@ export interface Environment {
   readonly machine: Machine;
   /** Version of this installation. */
   readonly version: string;
-  /** Command that starts a server component of this installation. */
+  /** The command that starts a server component of this installation. */
   readonly entry: readonly string[];
 }

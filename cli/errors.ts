@@ -7,7 +7,7 @@ import { type ExitCode, exitCodes } from "./exit-codes.ts";
  */
 export class CliError extends Error {
   override readonly name = "CliError";
-  /** What to do next: a sentence. */
+  /** What to do next, as a sentence. */
   readonly advice: string | undefined;
   /** Additional lines of context, such as the end of a log. */
   readonly details: readonly string[];

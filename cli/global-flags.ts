@@ -25,7 +25,7 @@ function declare(command: Command): void {
     if (findOption(command, option.long) === undefined)
       command.addOption(option.hideHelp(command.commands.length === 0));
   }
-  // kubectl accepts `-n=team`, in which commander takes the equals sign for a part of the value.
+  // kubectl accepts `-n=team`, but commander treats the equals sign as part of the value.
   findOption(command, "--namespace")?.argParser((text) => text.replace(/^=/, ""));
   for (const subcommand of command.commands) declare(subcommand);
 }

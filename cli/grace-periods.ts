@@ -4,7 +4,7 @@ export const defaultGracePeriodMs = 500;
 const clusterCleanupMs = 5000;
 const localShutdownMs = 30_000;
 
-/** The commands that have something to end or remove when they are interrupted. */
+/** The commands that must stop or clean up something when they are interrupted. */
 const gracePeriods: Readonly<Record<string, number>> = {
   run: clusterCleanupMs,
   "workflow run": clusterCleanupMs,

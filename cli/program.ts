@@ -33,7 +33,7 @@ const exitCodeHelp = `
 Exit codes:
 ${exitCodeMeanings.map(([code, meaning]) => `  ${String(code).padStart(3)}  ${meaning}`).join("\n")}`;
 
-/** In the order of the help. */
+/** Listed in the order in which they appear in the help. */
 const commands = [
   addRun,
   addList,

@@ -1,9 +1,12 @@
-/** What the console's page and its server tell each other. Types and names only: the page takes them in. */
+/**
+ * The messages that the console's page and server exchange. This module has only types and names, because it is bundled into the
+ * page.
+ */
 import type { StepSpec } from "#api/kinds/job.ts";
 import type { LogItem } from "#api/log-api.ts";
 import type { ApiStatus, KubeObject } from "#api/meta.ts";
 
-/** Kinds that can be watched, by their plural. */
+/** The kinds that can be watched, by plural name. */
 export const watchable = [
   "workflowruns",
   "workflowactions",
@@ -19,9 +22,9 @@ export type Watchable = (typeof watchable)[number];
 /** The objects that a viewer is watching. */
 export interface Selection {
   readonly resource: Watchable;
-  /** Absent: all namespaces. */
+  /** If absent, selects all namespaces. */
   readonly namespace?: string;
-  /** One object, whole. Lists have of each object only what lists show. */
+  /** Selects one complete object. Lists contain only the fields that they display. */
   readonly name?: string;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
@@ -29,32 +32,32 @@ export interface Selection {
   readonly detail?: "full";
 }
 
-/** The log of a Run, from its first record on. */
+/** The log of a Run, starting at its first record. */
 export interface LogTopic {
   readonly namespace: string;
   readonly name: string;
   readonly attempt?: number;
-  /** Where to go on. */
+  /** The position from which to resume. */
   readonly cursor?: string;
 }
 
-/** From the page, over the WebSocket: begins or ends to follow something. Ids are the page's own. */
+/** A WebSocket message from the page that starts or stops following a topic. The page chooses the IDs. */
 export type Ask =
   | { readonly id: number; readonly watch: Selection }
   | { readonly id: number; readonly log: LogTopic }
   | { readonly id: number; readonly end: true };
 
-/** To the page: what changed, together. */
+/** A message to the page with a batch of changes. */
 export interface ServerMessage<T extends KubeObject = KubeObject> {
   readonly id: number;
   /** Objects that are new or changed. */
   readonly set?: readonly T[];
-  /** `namespace/name` of objects that are gone. */
+  /** The `namespace/name` of each deleted object. */
   readonly gone?: readonly string[];
-  /** Everything there is was told. */
+  /** All existing objects have been sent. */
   readonly synced?: true;
   readonly log?: readonly LogItem[];
-  /** Nothing more comes: the log has ended, or this is why. */
+  /** No more messages follow, because the log has ended or because of the error in this message. */
   readonly end?: true;
   readonly error?: ApiStatus;
   /** Sent every few seconds with the ID {@link heartbeatId}: whether the page receives changes from the cluster. */
@@ -64,15 +67,15 @@ export interface ServerMessage<T extends KubeObject = KubeObject> {
 /** The ID of messages that are about the connection. The page's own IDs start at 1. */
 export const heartbeatId = 0;
 
-/** Answer of `GET /api/session`. */
+/** The response of `GET /api/session`. */
 export interface SessionInfo {
-  /** As the cluster knows whoever looks; absent where it does not tell. */
+  /** The viewer's user name in the cluster. Absent if the cluster does not report it. */
   readonly user?: string;
   /** Address of the API server. */
   readonly server: string;
-  /** Where the page begins. */
+  /** The namespace that the page shows first. */
   readonly namespace: string;
-  /** Whether the console runs on the machine of whoever looks, with their own kubeconfig. */
+  /** Whether the console runs on the viewer's machine, with the viewer's kubeconfig. */
   readonly own: boolean;
   /** When the page should post to {@link refreshPath}, in milliseconds from now. Absent without a refresh token. */
   readonly refreshInMs?: number;
@@ -90,7 +93,7 @@ export const loginExpiredCode = 4401;
 /** An encrypted part of a login that is too large for response headers, so the page has to store it. */
 export interface OverflowCookie {
   readonly name: string;
-  /** Empty to delete what a longer token left behind. */
+  /** Empty to delete a cookie that is left over from a longer token. */
   readonly value: string;
   readonly path: string;
   readonly maxAgeMs: number;
@@ -108,15 +111,15 @@ export interface LoginHandover extends OverflowCookies {
 
 export const loginHandoverName = "krt-login";
 
-/** Answer of `GET /api/logins`, which everybody may ask: how people get in, besides a token. */
+/** The response of `GET /api/logins`, which needs no login. It lists the login methods other than a token. */
 export interface Logins {
-  /** By `GET /login?to=PATH`. */
+  /** Whether users can log in through `GET /login?to=PATH`. */
   readonly singleSignOn: boolean;
   /** The console was started by `krt console`, so only the link that it printed logs a user in. */
   readonly linkOnly?: true;
 }
 
-/** A job of a WorkflowRun as its definition has it; answer of `GET /api/plan/NAMESPACE/NAME`, in the order of the graph. */
+/** A job of a WorkflowRun as it was defined. `GET /api/plan/NAMESPACE/NAME` returns these in dependency order. */
 export interface PlannedJob {
   readonly id: string;
   /** The job's `name`, which can contain expressions. */
@@ -129,9 +132,9 @@ export interface PlannedStep {
   readonly name: string;
   /** The step's `name` as it was written, if that differs from its identifier. It can contain expressions. */
   readonly title?: string;
-  /** Which statechart moves it. */
+  /** The statechart that drives the step. */
   readonly chart: "step" | "step-gate" | "step-action";
-  /** What a gate asks for; values by name. */
+  /** The values that a gate asks for, by name. */
   readonly answers?: NonNullable<NonNullable<StepSpec["suspend"]>["outputs"]>;
 }
 
@@ -143,7 +146,7 @@ export interface Permissions {
   readonly start: boolean;
 }
 
-/** Body of `POST /api/start/NAMESPACE/WORKFLOW`: inputs as people typed them. */
+/** The body of `POST /api/start/NAMESPACE/WORKFLOW`, with the inputs as the user typed them. */
 export interface StartRequest {
   readonly inputs: Readonly<Record<string, string>>;
 }
@@ -153,5 +156,5 @@ export interface Refusal extends ApiStatus {
   readonly action?: string;
 }
 
-/** Header of every request that changes something: other sites cannot send it. */
+/** The header that every mutating request must have. Other sites cannot send it. */
 export const intentHeader = "x-krt-console";

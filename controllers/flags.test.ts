@@ -4,7 +4,7 @@ import { parseFlags } from "./flags.ts";
 const env = { POD_NAMESPACE: "platform" };
 const needed = ["--image=example.com/kruntimes:1", "--agent-role=kruntimes-agent"];
 
-test("what is not said has a default", () => {
+test("omitted flags have defaults", () => {
   expect(parseFlags(needed, env)).toEqual({
     component: { port: 8080, leaderElect: true, namespace: "platform", logLevel: "info" },
     pool: {
@@ -23,7 +23,7 @@ test("what is not said has a default", () => {
   });
 });
 
-test("everything can be said", () => {
+test("every flag can be set", () => {
   const args = [
     ...needed,
     "--image-pull-policy=Never",
@@ -66,6 +66,6 @@ test.each([
     [...needed, "--workspace-ttl=5"],
     "--workspace-ttl=5 is not a duration; use a value such as 30m or 1h",
   ],
-])("%s is refused with what to write", (_, args, message) => {
+])("%s is rejected with advice", (_, args, message) => {
   expect(() => parseFlags(args, env)).toThrow(message);
 });

@@ -15,26 +15,26 @@ export interface ControllerFlags {
   readonly component: ComponentFlags;
   readonly pool: {
     readonly image: string;
-    /** Milliseconds between two sweeps of the artifacts of a Runtime. */
+    /** The interval between sweeps of a Runtime's artifacts, in milliseconds. */
     readonly sweepIntervalMs: number;
     readonly cluster: ClusterSettings;
   };
-  /** TTL that the workspace of a job gets when the job is over, in seconds. */
+  /** The TTL that a job's workspace gets when the job ends, in seconds. */
   readonly workspaceTtlSeconds: number;
   /** Whether spec.shutdown, and changes of spec.suspend after the start, are obeyed. */
   readonly deprecatedFields: "honour" | "ignore";
-  /** How long a WorkflowAction is kept after it was answered, in seconds. */
+  /** How long a WorkflowAction is kept after it has been processed, in seconds. */
   readonly actionTtlSeconds: number;
-  /** Where traces go; absent when none are made. */
+  /** The endpoint that receives traces. Absent if tracing is disabled. */
   readonly tracingEndpoint?: string;
 }
 
 const component = "controller";
 
-/** Enough for an idle agent and its transfers; a limit on CPU would delay claims. */
+/** Enough for an idle agent and its transfers. A CPU limit would delay claims. */
 const defaultAgentResources = { requests: { cpu: "50m", memory: "128Mi" }, limits: { memory: "512Mi" } };
 
-/** The command line of the controller, as the chart writes it. */
+/** Parses the controller's command line, which the Helm chart generates. */
 export function parseFlags(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,

@@ -16,15 +16,15 @@ export interface ControllerSettings {
 }
 
 export interface Controllers {
-  /** Resolves when all caches are filled and the controllers work. */
+  /** Resolves when all caches have synced and the controllers are running. */
   start(signal: AbortSignal): Promise<void>;
-  /** Takes no more work and waits for the passes that run. */
+  /** Stops accepting work and waits for the running passes. */
   stop(): Promise<void>;
   readonly all: readonly Controller[];
   readonly informers: Informers;
 }
 
-/** Everything that the process `controller` does, over one set of caches. */
+/** Creates all controllers of the `controller` process, which share one set of caches. */
 export function createControllers(deps: ControllerDeps, settings: ControllerSettings): Controllers {
   const informers = createInformers(deps);
   const all = [

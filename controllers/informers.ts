@@ -28,21 +28,21 @@ export interface ControllerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Told what users should see beside the objects; absent where nobody looks at Events. */
+  /** Records Events for users. Absent if Events are not needed. */
   readonly recorder?: Recorder;
-  /** Counts what metrics show; absent where nobody scrapes. */
+  /** Collects metrics. Absent if metrics are not scraped. */
   readonly tally?: Tally;
   readonly onPass?: (controller: string, ms: number) => void;
 }
 
-/** The caches that the controllers of one process share. Values of indexes are `namespace/name`, owners are UIDs. */
+/** The caches that the controllers of one process share. Index values are `namespace/name`, except for owners, which are UIDs. */
 export interface Informers {
-  /** `pod` and `workspace` find the Runs that have not ended: of ended ones there may be very many. */
+  /** The `pod` and `workspace` indexes contain only unfinished Runs, because there can be very many finished Runs. */
   readonly runs: Informer<Run, "pod" | "workspace" | "owner" | "awaitsPod">;
   readonly runtimes: Informer<Runtime>;
   readonly workspaces: Informer<PersistentWorkspace, "pod" | "owner" | "runtime">;
   readonly workflowRuns: Informer<WorkflowRun, "owner" | "workflow" | "group">;
-  /** `uses` has the kind before the name: `Action/namespace/name`. */
+  /** The `uses` index prefixes the name with the kind: `Action/namespace/name`. */
   readonly workflows: Informer<Workflow, "uses">;
   readonly workflowActions: Informer<WorkflowAction, "target">;
   readonly actions: Informer<Action>;
@@ -50,14 +50,14 @@ export interface Informers {
   readonly replicaSets: Informer<ReplicaSet, "runtime" | "owner">;
 }
 
-/** UIDs of the controller owner; at most one. */
+/** Returns the UID of the controller owner, as a list of at most one item. */
 export const controllerOf = (object: KubeObject): string[] =>
   (object.metadata.ownerReferences ?? []).filter((reference) => reference.controller).map((reference) => reference.uid);
 
 const inNamespace = (object: KubeObject, name: string | undefined): string[] =>
   name === undefined ? [] : [`${object.metadata.namespace}/${name}`];
 
-/** The concurrency groups that a run, or a job of it, is in. */
+/** Returns the concurrency groups of a run and its jobs. */
 export const groupsOf = (run: WorkflowRun): string[] => [
   ...new Set(run.status?.concurrency?.flatMap(({ group }) => inNamespace(run, group))),
 ];
@@ -68,7 +68,7 @@ function usesOf(workflow: Workflow): string[] {
   return [...used.workflows.map(name("Workflow")), ...used.actions.map(name("Action"))];
 }
 
-/** Makes the caches; they list and watch from {@link startInformers} on. */
+/** Creates the caches. They do not list or watch until {@link startInformers} is called. */
 export function createInformers(deps: ControllerDeps): Informers {
   const { client } = deps;
   const runtime = (object: KubeObject) => inNamespace(object, object.metadata.labels?.[labels.runtime]);
@@ -112,7 +112,7 @@ export function createInformers(deps: ControllerDeps): Informers {
   };
 }
 
-/** Starts all caches and resolves when each has its first list. */
+/** Starts all caches and resolves when they have synced. */
 export async function startInformers(informers: Informers, signal: AbortSignal): Promise<void> {
   for (const informer of Object.values(informers)) informer.start(signal);
   await Promise.all(Object.values(informers).map((informer) => informer.whenSynced(signal)));

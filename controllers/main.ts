@@ -9,7 +9,7 @@ import { createControllers } from "./index.ts";
 import { runMetrics } from "./run-metrics.ts";
 import { createTally } from "./tally.ts";
 
-/** `kruntimes controller`: everything between the objects that users write and the Pods that run them. */
+/** `kruntimes controller` reconciles the objects that users create into the Pods that run them. */
 export async function main(args: readonly string[]): Promise<void> {
   const flags = parseFlags(args, process.env);
   const logger = createLogger("controller", flags.component.logLevel);
@@ -22,7 +22,7 @@ export async function main(args: readonly string[]): Promise<void> {
     logger,
     shutdown: shutdownSignal(logger),
     async work({ signal, started, showMetrics, ...deps }) {
-      // Its UID stands for the cluster: it marks the artifacts of the cluster in a store that others may share.
+      // This namespace's UID identifies the cluster. It marks the cluster's artifacts in a store that other clusters may share.
       const system = await deps.client.of(namespaces).get({ name: "kube-system" }, signal);
       const tally = createTally();
       const passes = seconds("kruntimes_controller_reconcile_seconds", "Duration of a reconcile pass.", "controller");

@@ -1,28 +1,31 @@
 import { annotations, labels } from "#api/labels.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
 
-/** What several controllers ask about a Pod. */
+/** Pod predicates that several controllers share. */
 
-/** Kubernetes sets deletionTimestamp to the end of the grace period; a Pod that is still there this long after is lost. */
+/**
+ * Kubernetes sets deletionTimestamp to the end of the grace period. A Pod that still exists this long afterwards is considered
+ * lost.
+ */
 export const lostAfterDeletionMs = 30_000;
 
-/** Its agent takes work; a Pod that is not ready may still be executing Runs. */
+/** Whether the Pod's agent accepts work. A Pod that is not ready may still be executing Runs. */
 export const isReady = (pod: Pod): boolean => conditionOf(pod.status?.conditions, "Ready")?.status === "True";
 
-/** A Pod in such a phase has no process any more and counts as deleted. */
+/** Whether the Pod is in a terminal phase. Such a Pod has no processes and counts as deleted. */
 export const hasEnded = (pod: Pod): boolean => pod.status?.phase === "Failed" || pod.status?.phase === "Succeeded";
 
-/** Its deletion was asked for; until the end of its grace period it may still be executing Runs. */
+/** Whether the Pod is being deleted. It may still be executing Runs until its grace period ends. */
 export const isDeleting = (pod: Pod): boolean => pod.metadata.deletionTimestamp !== undefined;
 
-/** It takes no new work because it is to be replaced. */
+/** Whether the Pod has stopped accepting work because it is going to be replaced. */
 export const isDraining = (pod: Pod): boolean => pod.metadata.annotations?.[annotations.draining] !== undefined;
 
-/** A Pod for one Run, or its ReplicaSet. */
+/** Whether the object is a single-Run Pod or its ReplicaSet. */
 export const isIsolated = ({ metadata }: Pick<Pod, "metadata">): boolean =>
   metadata.labels?.[labels.isolation] !== undefined;
 
-/** Why Kubernetes takes a Pod away that nobody asked to delete (Pod condition DisruptionTarget). */
+/** Returns why Kubernetes is removing a Pod that nobody asked to delete (the Pod condition DisruptionTarget). */
 const disruptionOf = (pod: Pod): string | undefined => {
   const disruption = conditionOf(pod.status?.conditions, "DisruptionTarget");
   return disruption?.status === "True" ? disruption.reason : undefined;
@@ -33,7 +36,7 @@ export const isTainted = (pod: Pod): boolean => disruptionOf(pod) === "DeletionB
 
 const evictions: ReadonlySet<string | undefined> = new Set([
   "EvictionByEvictionAPI", // kubectl drain, an autoscaler
-  "TerminationByKubelet", // pressure on the node, a volume over its limit
+  "TerminationByKubelet", // node pressure, or a volume over its limit
   "PreemptionByScheduler",
 ]);
 

@@ -6,7 +6,7 @@ import { exposition } from "#process/registry.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { runMetrics } from "./run-metrics.ts";
 
-test("a Run is counted once, with its waits, its reason, and how late its end was heard", async () => {
+test("a Run is counted once, with its waits, its reason and the delay in observing its end", async () => {
   const plane = new ControlPlane();
   onTestFinished(() => plane.stop());
   let shown = (): Shown[] => [];

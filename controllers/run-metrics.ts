@@ -8,7 +8,7 @@ import { by, type Shown } from "#process/metrics.ts";
 import { seconds } from "#process/registry.ts";
 import type { Informers } from "./informers.ts";
 
-/** Counts by a label whose values are known, each from zero. What a status says beyond them is `Other`. */
+/** Counts by a label with known values, each starting at zero. Any other value in a status counts as `Other`. */
 function counts(known: readonly string[]) {
   const values = Object.fromEntries([...known, "Other"].map((name) => [name, 0]));
   const add = (name = "") => {
@@ -19,8 +19,8 @@ function counts(known: readonly string[]) {
 }
 
 /**
- * How Runs fare, as the controller sees all of them. To be called when the caches are filled: times count from when a Run was first seen,
- * by one clock, because `creationTimestamp` has whole seconds.
+ * Collects metrics for all Runs. Call it after the caches have synced. Durations are measured on one clock from when a Run was
+ * first observed, because `creationTimestamp` has only whole seconds.
  */
 export function runMetrics({ runs, runtimes }: Pick<Informers, "runs" | "runtimes">, clock: Clock): () => Shown[] {
   const queue = seconds(

@@ -23,7 +23,7 @@ test.each<[string, RunStatus | undefined, RunStatus, string | undefined]>([
   expect(runWarning(old, status)?.reason).toBe(reason);
 });
 
-test("a workspace is told lost once", () => {
+test("a lost workspace is reported once", () => {
   const bound: PersistentWorkspaceStatus = { phase: "Bound", boundPod: "p" };
   const lost: PersistentWorkspaceStatus = { phase: "Lost", boundPod: "p" };
   expect(workspaceWarning(bound, lost)).toEqual({ reason: "WorkspaceLost", message: expect.stringContaining("p") });
@@ -48,7 +48,7 @@ test.each<[string, WorkflowRunStatus, WorkflowRunStatus, string | undefined]>([
   expect(said && `${said.type} ${said.reason}`).toBe(want);
 });
 
-test("trouble becomes a Warning about the object; none becomes nothing", () => {
+test("a problem becomes a Warning about the object, and no problem emits nothing", () => {
   const told: unknown[][] = [];
   const recorder = { event: (...words: unknown[]) => void told.push(words) };
   const run = { metadata: { name: "r", namespace: "n", uid: "u" }, spec: { runtime: "b", source: { inline: "x" } } };
@@ -81,6 +81,6 @@ test.each<[string, WorkflowRunStatus | undefined, WorkflowRunStatus, string | un
   ["a gate waits as before", gates({ a: gate("Suspended") }), gates({ a: gate("Suspended") }), undefined],
   ["a gate has opened", gates({ a: gate("Suspended") }), gates({ a: gate("Succeeded") }), undefined],
   ["a run has just begun", undefined, gates({ a: gate("Waiting") }), undefined],
-])("%s: what is said of gates", (_sentence, old, status, want) => {
+])("%s: the Events for gates", (_sentence, old, status, want) => {
   expect(gatesWait(old, status)?.message).toBe(want);
 });

@@ -20,7 +20,7 @@ export interface StatusEvent extends StatusWarning {
   readonly type: "Normal" | "Warning";
 }
 
-/** A Run was taken from its Pod, or ended because its Pod or its Runtime went. */
+/** Returns a warning if a Run was unassigned from its Pod, or ended because its Pod or Runtime was deleted. */
 export function runWarning(old: RunStatus | undefined, status: RunStatus): StatusWarning | undefined {
   if (status.phase === old?.phase || old?.phase === undefined) return undefined;
   if (status.reason !== undefined && status.phase !== "Pending") {
@@ -36,7 +36,7 @@ export function runWarning(old: RunStatus | undefined, status: RunStatus): Statu
   };
 }
 
-/** A workspace is lost with its Pod, for ever. */
+/** Returns a warning if a workspace was permanently lost with its Pod. */
 export function workspaceWarning(
   old: PersistentWorkspaceStatus | undefined,
   status: PersistentWorkspaceStatus,
@@ -50,7 +50,7 @@ export function workspaceWarning(
   };
 }
 
-/** Ends that a user asked for are no trouble, and no success either. */
+/** An ending that a user requested is neither a problem nor a success. */
 const asked: ReadonlySet<string | undefined> = new Set(["Stopped", "Terminated"]);
 
 /** Returns the Event to record when a workflow ends. Its reason describes the outcome. */
@@ -85,7 +85,7 @@ function waitingGates(status: WorkflowRunStatus | undefined) {
   );
 }
 
-/** Emits trouble, if there is any, about an object whose status was just written. */
+/** Emits the warning, if there is one, about an object whose status was just written. */
 export function recordWarning<T extends KubeObject>(
   recorder: Recorder | undefined,
   resource: ResourceType<T>,

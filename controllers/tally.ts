@@ -1,6 +1,6 @@
 import type { Metric, Sample } from "#process/metrics.ts";
 
-/** What is counted beside passes and queues, with the names of its labels. */
+/** The counters other than those for passes and queues, with their label names. */
 const counters = {
   workflow_actions_total:
     "Number of completed WorkflowActions, by action and outcome. For a rejected action, the outcome is the reason.",

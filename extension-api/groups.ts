@@ -1,11 +1,12 @@
 import { logsGroup, logsVersion } from "#api/log-api.ts";
 import { sessionsGroup, sessionsVersion } from "#api/session-api.ts";
 
-/** A group that has one subresource of Runs, with what discovery says of it. */
+/** Defines a group with one subresource of Runs, and its discovery document. */
 function groupOf(name: string, version: string, subresource: string, kind: string) {
   const groupVersion = `${name}/${version}`;
   const resources = [
-    // `runs` without verbs: with any, `kubectl get runs` would ask here; without the entry, `auth can-i` knows no subresource.
+    // List `runs` without verbs. With any verb, `kubectl get runs` would query this server. Without the entry, `auth can-i` would
+    // not recognize the subresource.
     { name: "runs", singularName: "", namespaced: true, kind: "Run", verbs: [] as string[] },
     { name: `runs/${subresource}`, singularName: "", namespaced: true, kind, verbs: ["get"] },
   ] as const;

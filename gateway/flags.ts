@@ -9,7 +9,7 @@ const ownFlagNames = [
   "sessions-require-create",
 ] as const;
 
-/** The command line of the gateway, as the chart writes it. */
+/** Parses the gateway's command line, which the Helm chart generates. */
 export function parseFlags(args: readonly string[]) {
   const values = parseStrings("gateway", [...servingFlagNames, ...ownFlagNames], args);
   const serving = servingFlags("gateway", values, 8443);

@@ -33,7 +33,7 @@ export interface GatewayOptions {
   readonly sessionsRequireCreate?: boolean;
 }
 
-/** Starts a gateway; it serves when this resolves. */
+/** Starts a gateway, and resolves when it is serving. */
 export async function startGateway(options: GatewayOptions): Promise<GatewayServer> {
   const { client, clock, random, authenticate, link, sessionsRequireCreate = false } = options;
   const ending = new AbortController();

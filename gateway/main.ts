@@ -15,7 +15,7 @@ import { startGateway } from "./gateway.ts";
 import { publishCa } from "./publish-ca.ts";
 import type { GatewayServer } from "./server.ts";
 
-/** `kruntimes gateway`: functions, sessions and tasks for programs outside the cluster. All replicas work. */
+/** `kruntimes gateway` serves functions, sessions and tasks to programs outside the cluster. All replicas are active. */
 export async function main(args: readonly string[]): Promise<void> {
   const flags = parseFlags(args);
   const ports = { clock: systemClock, random: systemRandom, logger: createLogger("gateway", flags.logLevel) };

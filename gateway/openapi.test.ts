@@ -9,7 +9,7 @@ import { addSessionRoutes } from "./sessions/routes.ts";
 import { addTaskRoutes } from "./tasks/routes.ts";
 import { taskOf } from "./tasks/task.ts";
 
-/** `METHOD path` of every route, with names of parameters as OpenAPI writes them. */
+/** Returns `METHOD path` for every route, with parameter names in OpenAPI notation. */
 function served(): string[] {
   const gateway = Fastify({ exposeHeadRoutes: false });
   const routes = ["get /healthz"]; // the server adds this route itself
@@ -33,7 +33,7 @@ test("every route is described, and nothing else is", () => {
   expect(served().filter((route) => !rare.test(route))).toEqual(described.sort());
 });
 
-test("a task is what its schema says, and every reference leads somewhere", () => {
+test("a task matches its schema, and every reference resolves", () => {
   const ajv = new Ajv2020({ strict: false, formats: { "date-time": true } });
   const schema = JSON.parse(JSON.stringify(openApi).replaceAll("#/components/schemas/", "#/$defs/"));
   const isTask = ajv.compile({ $ref: "#/$defs/Task", $defs: schema.components.schemas });
@@ -45,7 +45,7 @@ test("a task is what its schema says, and every reference leads somewhere", () =
   }
 });
 
-test("the Python SDK asks for paths that the document has", async () => {
+test("the Python SDK requests only documented paths", async () => {
   const source = await readFile("sdk/python/src/kruntimes/requests.py", "utf8");
   const paths = [...source.matchAll(/f"((?:\{_tasks\(namespace\)\}|\/v1)[^"]*)"/g)].map(([, path = ""]) =>
     path
@@ -58,7 +58,7 @@ test("the Python SDK asks for paths that the document has", async () => {
   for (const path of paths) expect(Object.keys(openApi.paths)).toContain(path);
 });
 
-test("the TypeScript SDK asks for paths that the document has", async () => {
+test("the TypeScript SDK requests only documented paths", async () => {
   const files = ["sdk/typescript/gateway/connect.ts", "sdk/typescript/gateway/task-api.ts"];
   const source = (await Promise.all(files.map((file) => readFile(file, "utf8")))).join("");
   const asked = [...source.matchAll(/\bat`([^`]+)`/g)].map(

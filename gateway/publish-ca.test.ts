@@ -14,7 +14,7 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { readOptionalCa } from "#process/certificate-files.ts";
 import { publishCa } from "./publish-ca.ts";
 
-test("the published CA follows the mounted file, and the address stays", async () => {
+test("the published CA follows the mounted file, and the address is unchanged", async () => {
   const directory = await mkdtemp(join(tmpdir(), "krt-ca-"));
   const stop = new AbortController();
   onTestFinished(() => {

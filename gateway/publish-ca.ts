@@ -3,7 +3,7 @@ import { configMaps } from "#kube/builtin.ts";
 import { type Clock, type Logger, sleep } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 
-/** As often as the gateway looks for a new certificate. */
+/** Matches the interval at which the gateway checks for a new certificate. */
 const intervalMs = 10_000;
 
 export interface PublishCaDeps {

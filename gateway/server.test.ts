@@ -98,7 +98,7 @@ test("one user gets half of the slots, and the health check needs none", async (
   expect((await post("ann")).statusCode).toBe(200);
 });
 
-test("bodies that never end leave room for others, and who finds none is told to come again", async () => {
+test("unfinished bodies leave capacity for others, and callers over the limit are asked to retry", async () => {
   const { hold, post, inProgress } = await start({ bodyBytes: 100_000, allBodiesBytes: 400_000 });
   const first = hold("ann", 100_000);
   await inProgress(1);

@@ -28,7 +28,7 @@ declare module "fastify" {
 const keepAliveMs = 620_000;
 
 export interface ServeGatewayOptions {
-  /** 0 takes a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly host: string;
   readonly pair: KeyPair;
@@ -38,31 +38,34 @@ export interface ServeGatewayOptions {
   readonly allowedOrigins?: readonly string[];
   /** Authenticates a request from its headers and its connection. @throws StatusError 401 */
   readonly identify: (request: IncomingMessage) => Promise<Requester>;
-  /** Adds what is served. */
+  /** Registers the routes. */
   readonly routes: (gateway: FastifyInstance) => void;
 }
 
 export interface GatewayServer {
   readonly port: number;
-  /** Requests under way. */
+  /** The number of requests in progress. */
   readonly atWork: number;
-  /** New connections are made with this pair. */
+  /** Uses this key pair for new connections. */
   useKeyPair(pair: KeyPair): void;
-  /** Takes no new connections, lets answers under way be completed, and resolves when all are closed. */
+  /** Stops accepting connections, lets responses in progress finish, and resolves when all connections are closed. */
   close(): Promise<void>;
 }
 
-/** The HTTPS server of the gateway: every failure is a Status, and a request is authenticated before it uses a slot or memory. */
+/**
+ * Starts the gateway's HTTPS server. Every failure is returned as a Status, and a request is authenticated before it uses a slot
+ * or memory.
+ */
 export async function serveGateway(options: ServeGatewayOptions): Promise<GatewayServer> {
   const { logger, pair, limits = defaultLimits, allowedOrigins = [] } = options;
   const gateway = Fastify({
     logger: false,
-    // How long an answer may take is the business of its function; a body has to come within the time of the headers' rule.
+    // Each function limits the duration of its own responses. These timeouts limit only how long a request may take to arrive.
     https: {
       ...serverTimeouts,
       ...contextOf(pair),
       noDelay: true,
-      // Who has no certificate, or a foreign one, may have a token.
+      // A client with no certificate, or with one from another CA, may still have a token.
       requestCert: pair.clientCa !== undefined,
       rejectUnauthorized: false,
     },

@@ -1,25 +1,26 @@
 #!/bin/sh
-# Collects the files of the platform's image below DIRECTORY: ours, and of Debian only what they need.
-#   usr/lib/kruntimes   what the injector copies, but for the program: tini, Node with its own loader and libraries, the launcher
-#   the rest            git, ssh, sh and cat for the agent; certificates of authorities; the libraries of all of them
-# usage: collect.sh BUILD-FILES DIRECTORY
+# Collects the files of the kruntimes image below DIRECTORY: the kruntimes files, and only the Debian files that they need.
+# - usr/lib/kruntimes has what the injector copies, apart from the program: tini, Node with its own loader and libraries, and the
+# launcher.
+# - The rest is git, ssh, sh and cat for the agent, the CA certificates, and all of their libraries.
+# Usage: collect.sh BUILD-FILES DIRECTORY
 set -eu
 files=$1
 image=$2
 ours=$image/usr/lib/kruntimes
 
-# Debian's merged /usr: the loader's path begins with /lib64.
+# Reproduce Debian's merged /usr, because the loader's path begins with /lib64.
 mkdir -p "$image/usr/bin" "$image/usr/lib" "$image/usr/lib64" "$ours/lib"
 for name in bin lib lib64; do ln -s "usr/$name" "$image/$name"; done
 
-# needed FILE...: the shared libraries and the loader of programs, by their real paths below /usr.
+# needed FILE...: prints the real paths below /usr of the programs' shared libraries and loader.
 needed() {
   ldd "$@" | sed -nE 's/^\s+(\S+ => )?(\/\S+) \(0x.*/\2/p' | sort -u | while read -r library; do
     echo "$(realpath "$(dirname "$library")")/$(basename "$library")"
   done | sort -u
 }
 
-# keep FILE...: programs with all that they need, at the paths that they have in Debian.
+# keep FILE...: copies programs and their dependencies to the paths that they have in Debian.
 keep() {
   for file in "$@" $(needed "$@"); do
     [ -e "$image$file" ] && continue
@@ -45,11 +46,11 @@ ln -s dash "$image/usr/bin/sh"
 ln -s git-remote-http "$image/usr/lib/git-core/git-remote-https"
 mkdir -p "$image/etc/ssl/certs"
 cp -L /etc/ssl/certs/ca-certificates.crt "$image/etc/ssl/certs/"
-# ssh refuses to work for a user without a name, and the user of a Pod can be any.
+# ssh fails for a user without a name, and a Pod can run as any user.
 keep "/usr/lib/$(uname -m)-linux-gnu/libnss_unknown.so.2"
 
-# Of which packages all that is, where scanners look for it in images without a package manager. Debian has moved its libraries below
-# /usr, and its lists of files have them where they were.
+# Record which packages these files come from, where scanners look in images without a package manager. Debian has moved its
+# libraries below /usr, but its file lists still have the old paths.
 status=$image/var/lib/dpkg/status.d
 mkdir -p "$status"
 {

@@ -1,10 +1,10 @@
-/** What undici hands out once a request has its connection. */
+/** The object that undici provides once a request has a connection. */
 interface Started {
   abort(reason: Error): void;
 }
 
 export interface AbortableCall {
-  /** The request has its connection, and nothing is sent yet. */
+  /** Called when the request has a connection, before anything is sent. */
   start(call: Started): void;
   /** Marks the call as finished, after which the signal has no effect. */
   end(): void;

@@ -8,7 +8,7 @@ export type Access =
   | { readonly allowed: true }
   | {
       readonly allowed: false;
-      /** What they give as the reason; often nothing. */
+      /** The reason that the authorizers gave, which is often empty. */
       readonly why: string;
     };
 
@@ -23,7 +23,7 @@ export interface ResourceAttributes {
   readonly name?: string;
 }
 
-/** The answer to a review is none. */
+/** The response to a review is malformed. */
 export class MalformedAccessReviewError extends Error {
   override readonly name = "MalformedAccessReviewError";
 }
@@ -59,7 +59,7 @@ export async function reviewAccess(
   return readAccess(answer);
 }
 
-/** An authorizer that failed while another one permits is no obstacle; a denial always is one. */
+/** An authorizer's failure is ignored if another authorizer allows the request. A denial always wins. */
 function readAccess(answer: unknown): Access {
   const status = Object(Object(answer).status) as { [field: string]: unknown };
   const { allowed, denied, reason, evaluationError } = status;

@@ -1,12 +1,12 @@
 /**
- * The built-in kinds that this project reads or writes. Only the fields that some code here names are spelled out;
- * parts that users fill in freely (Pod specs) are open for the rest, so nothing is lost when we copy them.
- * Times are RFC 3339 strings, as on the wire.
+ * The built-in kinds that this project reads or writes. Only the fields that the code uses are declared. Parts that users fill
+ * in freely, such as Pod specs, allow other fields, so that copying them loses nothing. Times are RFC 3339 strings, as on the
+ * wire.
  */
 import type { Condition, KubeObject, OwnerReference } from "#api/meta.ts";
 import type { ResourceType } from "#kube/resource.ts";
 
-/** Fields that we carry along without reading them. */
+/** Fields that are passed through without being read. */
 export interface Open {
   [field: string]: unknown;
 }
@@ -73,11 +73,11 @@ export interface ContainerStatus {
   started?: boolean;
   image?: string;
   state?: ContainerState;
-  /** Of the run of the container before. */
+  /** The state of the container's previous instance. */
   lastState?: ContainerState;
 }
 
-/** Conditions of Pods: their times and texts may be absent. */
+/** A Pod condition, whose times and messages may be absent. */
 export interface PodCondition {
   type: string;
   status: "True" | "False" | "Unknown";
@@ -147,7 +147,7 @@ export interface Namespace extends KubeObject {
 export interface Secret extends KubeObject {
   /** Values in base64. */
   data?: Record<string, string>;
-  /** Written only; the API server turns it into `data`. */
+  /** Write-only. The API server converts it to `data`. */
   stringData?: Record<string, string>;
   type?: string;
   immutable?: boolean;
@@ -275,12 +275,15 @@ export const clusterRoles = kind<KubeObject>("rbac.authorization.k8s.io", "v1", 
 export const services = kind<Service>("", "v1", "Service", "services");
 export const networkPolicies = kind<NetworkPolicy>("networking.k8s.io", "v1", "NetworkPolicy", "networkpolicies");
 
-/** `v1` or `GROUP/VERSION` of a kind, as in `apiVersion`. */
+/** Returns the `apiVersion` of a kind, which is `v1` or `GROUP/VERSION`. */
 export function apiVersionOf(resource: Pick<ResourceType<KubeObject>, "group" | "version">): string {
   return resource.group === "" ? resource.version : `${resource.group}/${resource.version}`;
 }
 
-/** The owner reference that makes `owner` the controller of an object: it is collected when the owner goes. */
+/**
+ * Returns the owner reference that makes `owner` the controller of an object. The object is garbage-collected when the owner is
+ * deleted.
+ */
 export function controllerReference<T extends KubeObject>(resource: ResourceType<T>, owner: T): OwnerReference {
   const { name, uid } = owner.metadata;
   if (uid === undefined)
@@ -295,7 +298,7 @@ export function controllerReference<T extends KubeObject>(resource: ResourceType
   };
 }
 
-/** The condition of a type, from any object that has them. */
+/** Returns the condition with the given type, from any object that has conditions. */
 export function conditionOf<C extends PodCondition | Condition>(
   conditions: readonly C[] | undefined,
   type: string,

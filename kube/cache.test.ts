@@ -46,7 +46,7 @@ test("listeners see additions, changes and removals with the old and the new obj
   expect(cache.size).toBe(0);
 });
 
-test("the same version again is no change", () => {
+test("a repeated version is not a change", () => {
   const { cache, changes } = setup();
   cache.upsert(thing("a", "1"));
   cache.upsert(thing("a", "1"));
@@ -60,7 +60,7 @@ test("another uid under the same name is a removal and an addition", () => {
   expect(changes).toEqual(["- > 1", "1 > -", "- > 5"]);
 });
 
-test("the removal of an earlier namesake removes nothing", () => {
+test("removing an earlier object with the same name removes nothing", () => {
   const { cache, version } = setup();
   cache.upsert(thing("a", "5", "", "u2"));
   cache.remove(thing("a", "4", "", "u1"));
@@ -74,7 +74,7 @@ test("managedFields and what the transform drops are not kept", () => {
   expect(cache.get("ns/a")).toEqual({ metadata: thing("a", "1").metadata });
 });
 
-test("kept objects are frozen to the depth", () => {
+test("cached objects are deeply frozen", () => {
   const { cache } = setup();
   cache.upsert(thing("a", "1"));
   const kept = cache.get("ns/a") as Thing;
@@ -83,7 +83,7 @@ test("kept objects are frozen to the depth", () => {
   }).toThrow(TypeError);
 });
 
-test("a listener that throws is logged and the others still hear", () => {
+test("a listener that throws is logged, and the other listeners are still called", () => {
   const { cache, errors } = setup();
   const heard: string[] = [];
   cache.onChange(() => {
@@ -95,7 +95,7 @@ test("a listener that throws is logged and the others still hear", () => {
   expect(errors).toEqual(["cache listener failed"]);
 });
 
-test("a change made by a listener is told after the one that it was told of", () => {
+test("a change made by a listener is delivered after the current change", () => {
   const { cache, changes } = setup();
   const later: string[] = [];
   cache.onChange((_, next) => {
@@ -117,7 +117,7 @@ test("whenSynced waits for the first list", async () => {
   await cache.whenSynced();
 });
 
-test("whenSynced ends with the signal", async () => {
+test("whenSynced rejects when the signal is aborted", async () => {
   const { cache } = setup();
   const stop = new AbortController();
   const waiting = cache.whenSynced(stop.signal);
@@ -133,7 +133,7 @@ test("a list removes what it does not contain", () => {
   expect(changes).toEqual(["- > 1", "- > 2", "- > 3", "1 > -"]);
 });
 
-/** What happens to one object, in order; `want` is the version that is visible at the end. */
+/** The ordered events for one object. `want` is the version that is visible at the end. */
 const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want: string | undefined }> = {
   "a local write is visible at once": {
     run: ({ cache }) => {
@@ -296,7 +296,7 @@ test.each(Object.entries(writes))("%s", (_, { run, want }) => {
   expect(context.clock.pending).toBe(0);
 });
 
-test("a write that is noted after the end starts no timer: a process that is done can end", () => {
+test("a write that is recorded after closing starts no timer, so the process can exit", () => {
   const { cache, clock, relist } = setup();
   relist(thing("a", "1"));
   cache.close();
@@ -304,7 +304,7 @@ test("a write that is noted after the end starts no timer: a process that is don
   expect(clock.pending).toBe(0);
 });
 
-test("an accepted deletion marks the object until the watch shows its end, and older events do not undo that", () => {
+test("an accepted deletion marks the object until the watch removes it, despite older events", () => {
   const { cache } = setup();
   cache.upsert(thing("a", "1"));
   cache.noteDelete(thing("a", "1"));
@@ -321,7 +321,7 @@ test("an accepted deletion marks the object until the watch shows its end, and o
   expect(cache.get("ns/a")?.metadata.deletionTimestamp).toBeUndefined();
 });
 
-test("the end of a deletion is seen although it was accepted before the watch had shown the write before it", () => {
+test("a removal is seen even if the deletion was accepted before the watch showed the previous write", () => {
   const { cache, relist } = setup();
   relist(thing("a", "1"));
   cache.noteWrite(thing("a", "2"), "1");
@@ -344,8 +344,8 @@ test("a deletion of another uid marks nothing", () => {
 });
 
 /**
- * One server that changes objects, a watch that runs behind it, answers of local writes that arrive late, and lists
- * whose snapshot is taken at some moment between request and answer.
+ * Models a server that changes objects, a lagging watch, late responses to local writes, and lists whose snapshot is taken at
+ * any time between request and response.
  */
 const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ do: fc.constant("foreign write" as const), name: fc.constantFrom("a", "b") }) },
@@ -363,7 +363,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant("end list" as const) }) },
 );
 
-test("whatever the order of writes, answers, watch events and lists: the cache ends equal to the server", () => {
+test("the cache converges to the server for any order of writes, responses, watch events and lists", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const { cache, clock } = setup();
@@ -410,7 +410,7 @@ test("whatever the order of writes, answers, watch events and lists: the cache e
           log.push({ type: "del", object: thing(name, String(++version), object.value, object.metadata.uid) });
           if (what === "local delete") answers.push(() => cache.noteDelete(object));
         } else if (what === "held deletion") {
-          // A finalizer keeps it, so the deletion makes a new version of it.
+          // A finalizer keeps the object, so the deletion creates a new version.
           const object = server.get(name);
           if (object === undefined) continue;
           answers.push(() => cache.noteDelete(object));

@@ -12,11 +12,11 @@ export type ChangeListener<T> = (old: T | undefined, next: T | undefined) => voi
 export interface CacheOptions<T extends KubeObject, I extends string> {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Drops what the readers do not need, before an object is kept. `managedFields` are dropped in any case. */
+  /** Drops fields that readers do not need before an object is cached. `managedFields` are always dropped. */
   readonly transform?: (object: T) => T;
-  /** Named lookups: each function gives the values under which an object is found. */
+  /** Named indexes. Each function returns the values under which an object is indexed. */
   readonly indexes?: Readonly<Record<I, (object: T) => Iterable<string>>>;
-  /** Freezes all objects deeply, so that a reader that changes one fails; default false (it costs time). */
+  /** Deeply freezes all objects, so that a reader that modifies one fails. Defaults to false, because freezing is slow. */
   readonly freeze?: boolean;
 }
 
@@ -25,9 +25,9 @@ export interface CacheReader<T extends KubeObject, I extends string = string> {
   readonly size: number;
   get(key: string): T | undefined;
   values(): IterableIterator<T>;
-  /** Objects for which the index `name` gives `value`. */
+  /** Returns the objects that the index `name` maps to `value`. */
   byIndex(name: I, value: string): T[];
-  /** Whether the first list is in. Before that, absence means nothing: do not act. */
+  /** Whether the initial list has completed. Until then, do not act on the absence of an object. */
   synced(): boolean;
   /** Resolves when {@link synced}, or rejects when the signal is aborted first. */
   whenSynced(signal?: AbortSignal): Promise<void>;
@@ -142,7 +142,7 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
     this.#replace(key, this.#kept({ ...current, metadata: { ...current.metadata, deletionTimestamp } }));
   }
 
-  /** For the reflector: an object as the watch shows it. */
+  /** For the reflector: stores an object from the watch. */
   upsert(object: T): void {
     const key = keyOf(object);
     const current = this.#objects.get(key);
@@ -150,7 +150,7 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
     if (this.#ledger.admit(key, current, next)) this.#replace(key, next);
   }
 
-  /** For the reflector: an object as a list shows it. The list may be older or newer than a local write. */
+  /** For the reflector: stores an object from a list. The list may be older or newer than a local write. */
   upsertListed(object: T): void {
     const key = keyOf(object);
     const next = this.#trim(object);
@@ -183,7 +183,7 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
     return this.#ledger.position();
   }
 
-  /** Cancels the timer of the ledger; the contents stay readable. */
+  /** Cancels the ledger's timer. The contents stay readable. */
   close(): void {
     this.#ledger.close();
   }
@@ -255,7 +255,7 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
   }
 }
 
-/** Whether this is the same version again (a list, the echo of our own write); our own deletion mark may differ. */
+/** Whether both are the same version, as after a list or the echo of a local write. The local deletion mark may differ. */
 function isSame(a: KubeObject, b: KubeObject): boolean {
   const version = a.metadata.resourceVersion;
   if (version === undefined || version !== b.metadata.resourceVersion) return false;

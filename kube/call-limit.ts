@@ -1,20 +1,20 @@
 import type { Clock } from "#kube/ports.ts";
 import { type ApiRequest, TransportError } from "#kube/transport.ts";
 
-/** Deadline of a call that names none. */
+/** The default timeout of a call. */
 const DEFAULT_TIMEOUT_MS = 30_000;
 
 /** Limits a call by its deadline, the caller's signal, and the closing of the transport. */
 export interface CallLimit {
-  /** The request in words, for messages. */
+  /** A description of the request, for messages. */
   readonly what: string;
-  /** Aborted at the end, with a {@link TransportError} as its reason. */
+  /** Aborted when the call must end, with a {@link TransportError} as its reason. */
   readonly signal: AbortSignal;
   /** Milliseconds until the deadline. */
   left(): number;
   /** Waits for work that has its own timeout, and extends the deadline by the time that it takes. */
   hold<T>(work: () => Promise<T>): Promise<T>;
-  /** Ends the deadline only: a stream is open. */
+  /** Cancels only the deadline, because a stream has opened. */
   open(): void;
   /** Releases the timer and listeners. Always call this when the call has finished. */
   release(): void;

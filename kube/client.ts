@@ -4,7 +4,10 @@ import type { Client, ListOptions, ResourceClient, ResourceType } from "#kube/re
 import { pathOf } from "#kube/resource.ts";
 import { isGone, type Transport } from "#kube/transport.ts";
 
-/** Typed access to all kinds over a transport. Cheap: hold one, or make one for each transport you wrap. */
+/**
+ * Creates a typed client for all kinds over a transport. Clients are cheap, so you can create one for each transport that you
+ * wrap.
+ */
 export function createClient(transport: Transport): Client {
   return { transport, of: (resource) => resourceClient(transport, resource) };
 }
@@ -40,7 +43,7 @@ function resourceClient<T extends KubeObject>(transport: Transport, resource: Re
         },
         ...given({ signal: options.signal, onBytes: options.onBytes }),
       });
-      // The API server leaves these two out of the items of built-in kinds; readers should not have to know.
+      // The API server omits these two fields from the items of built-in kinds. Add them, so that readers need not know that.
       for (const item of list.items) {
         item.apiVersion ??= typeMeta.apiVersion;
         item.kind ??= typeMeta.kind;
@@ -94,7 +97,7 @@ function resourceClient<T extends KubeObject>(transport: Transport, resource: Re
   };
 }
 
-/** The members that have a value: what `exactOptionalPropertyTypes` wants of optional arguments passed on. */
+/** Drops undefined members, as `exactOptionalPropertyTypes` requires when optional arguments are passed on. */
 function given<T extends object>(members: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
   return Object.fromEntries(Object.entries(members).filter(([, value]) => value !== undefined)) as {
     [K in keyof T]?: Exclude<T[K], undefined>;
@@ -102,8 +105,8 @@ function given<T extends object>(members: T): { [K in keyof T]?: Exclude<T[K], u
 }
 
 /**
- * All objects of a selection, read page by page (500 each) in one consistent snapshot. When the snapshot expires
- * between two pages the list starts again; the third time the error is thrown.
+ * Lists all objects of a selection from one consistent snapshot, in pages of 500. Restarts if the snapshot expires between
+ * pages, and throws on the third expiry.
  */
 export async function listAll<T extends KubeObject>(
   client: ResourceClient<T>,

@@ -22,7 +22,7 @@ function setup(reconcile: ControllerOptions["reconcile"], options: Partial<Contr
 
 const conflict = () => new StatusError(failure(409, "Conflict", "the object has been modified"));
 
-/** The first pass ends with `outcome`; `passes` says how many there were after ten milliseconds, a second, a minute. */
+/** The first pass ends with `outcome`. `passes` is the number of passes after ten milliseconds, a second and a minute. */
 const outcomes: Record<string, { outcome: () => Outcome; passes: number[]; counted: string }> = {
   "done waits for an event": { outcome: () => done, passes: [1, 1, 1], counted: "done" },
   "after looks again in time": { outcome: () => after(1000, "a deadline"), passes: [1, 2, 2], counted: "after" },
@@ -76,7 +76,7 @@ test("a fatal outcome is reported once, with the key", async () => {
   await controller.stop();
 });
 
-test("failures are counted per key until a pass succeeds; planned waits do not count", async () => {
+test("failures are counted per key until a pass succeeds, and planned waits do not count", async () => {
   const results: Outcome[] = [retry(new Error("1")), retry(new Error("2")), after(10, "wait"), done];
   const { clock, controller } = setup(async () => results.shift() ?? done);
   const failures: number[] = [];
@@ -91,7 +91,7 @@ test("failures are counted per key until a pass succeeds; planned waits do not c
   await controller.stop();
 });
 
-test("never two passes over one key at a time, and different keys side by side up to the number of workers", async () => {
+test("passes over one key never overlap, and different keys run concurrently up to the worker limit", async () => {
   const running = new Map<string, number>();
   let most = 0;
   const { clock, controller } = setup(
@@ -137,7 +137,7 @@ test("the deadline of a pass aborts its signal and is counted", async () => {
   await controller.stop();
 });
 
-test("stop aborts the passes that run, waits for them, and no pass begins any more", async () => {
+test("stop aborts the running passes, waits for them, and starts no new pass", async () => {
   const ended: string[] = [];
   let begun = 0;
   const { clock, controller } = setup(
@@ -169,7 +169,7 @@ test("stop aborts the passes that run, waits for them, and no pass begins any mo
   expect(clock.pending).toBe(0);
 });
 
-test("the signal given to start stops the controller, also when it is aborted already", async () => {
+test("the signal given to start stops the controller, even if it is already aborted", async () => {
   const stop = new AbortController();
   stop.abort();
   let passes = 0;
@@ -184,7 +184,7 @@ test("the signal given to start stops the controller, also when it is aborted al
   await controller.stop();
 });
 
-test("starting twice is refused", async () => {
+test("starting twice is rejected", async () => {
   const { controller } = setup(async () => done);
   controller.start();
   expect(() => controller.start()).toThrow("has already been started");
@@ -205,7 +205,7 @@ test("an onFatal that throws does not stop the worker", async () => {
   await controller.stop();
 });
 
-test("idle resolves when nothing is ready or running, although keys wait for later", async () => {
+test("idle resolves when nothing is ready or running, even if keys are delayed", async () => {
   const { clock, controller } = setup(async () => {
     await sleep(clock, 10);
     return after(1000, "later");
@@ -224,7 +224,7 @@ test("idle resolves when nothing is ready or running, although keys wait for lat
   await controller.stop();
 });
 
-test("of several outcomes the most urgent counts", () => {
+test("the most urgent of several outcomes wins", () => {
   const error = retry(new Error("x"));
   const stop = fatal("Invalid", "no");
   expect(soonest()).toEqual(done);

@@ -14,11 +14,11 @@ export interface ControllerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Passes at the same time, never two over one key; default 1. */
+  /** The number of concurrent passes. Passes over the same key never overlap. Defaults to 1. */
   readonly workers?: number;
-  /** How long one pass may take in milliseconds; default 60,000. */
+  /** How long one pass may take, in milliseconds. Defaults to 60,000. */
   readonly deadlineMs?: number;
-  /** Back-off of failing keys in milliseconds; defaults 100 and 60,000. */
+  /** The initial and maximum back-off for failing keys, in milliseconds. The defaults are 100 and 60,000. */
   readonly baseDelayMs?: number;
   readonly maxDelayMs?: number;
   /** Called with the duration of each pass, in milliseconds. */
@@ -28,9 +28,9 @@ export interface ControllerOptions {
 }
 
 export interface ControllerMetrics {
-  /** Passes that ended with each outcome; conflicts are apart from other retries. */
+  /** The number of passes by outcome. Conflicts are counted separately from other retries. */
   readonly outcomes: Readonly<Record<Outcome["kind"] | "conflict", number>>;
-  /** Passes that threw instead of returning an outcome; also counted as retry or conflict. */
+  /** The number of passes that threw instead of returning an outcome. They also count as a retry or a conflict. */
   readonly thrown: number;
   /** Passes that took longer than the deadline. */
   readonly overdue: number;
@@ -41,15 +41,15 @@ export interface ControllerMetrics {
 
 export interface Controller {
   readonly name: string;
-  /** Asks for a pass over a key. Keys added before `start` wait for it. */
+  /** Requests a pass over a key. Keys that are added before `start` wait until it is called. */
   enqueue(key: string, options?: AddOptions): void;
-  /** How often in a row passes over this key failed. */
+  /** Returns the number of consecutive failed passes over this key. */
   failures(key: string): number;
-  /** Starts the workers; they end when the signal is aborted or by {@link stop}. */
+  /** Starts the workers. They run until the signal is aborted or {@link stop} is called. */
   start(signal?: AbortSignal): void;
-  /** Takes no more keys, aborts the passes that run, and waits for them. */
+  /** Stops accepting keys, aborts the running passes, and waits for them. */
   stop(): Promise<void>;
-  /** Resolves when no key is ready and no pass runs; keys with a delay may wait. For tests and simulation. */
+  /** Resolves when no key is ready and no pass is running. Delayed keys may remain. Used by tests and the simulation. */
   idle(): Promise<void>;
   metrics(): ControllerMetrics;
 }
@@ -90,7 +90,7 @@ export function createController(options: ControllerOptions): Controller {
     const begun = clock.monotonic();
     try {
       const outcome = await reconcile(key, limit.signal);
-      // A time that could not be read would otherwise mean "at once", again and again.
+      // An unparsable time would otherwise mean "immediately", and cause a hot loop.
       if (outcome.kind === "after" && Number.isNaN(outcome.ms))
         throw new Error(`the requeue delay is not a number: ${outcome.why}`);
       return outcome;
@@ -115,16 +115,16 @@ export function createController(options: ControllerOptions): Controller {
         return;
       case "after":
         outcomes.after++;
-        queue.forget(key); // a planned wait is no failure
+        queue.forget(key); // a planned wait is not a failure
         queue.add(key, { afterMs: outcome.ms });
         logger.debug(`${name}: requeued`, { key, ms: outcome.ms, why: outcome.why });
         return;
       case "retry": {
-        if (stopping.signal.aborted) return; // failing is what an aborted pass does
+        if (stopping.signal.aborted) return; // an aborted pass is expected to fail
         const delayMs = Math.round(queue.retry(key));
         if (outcome.withinMs !== undefined) queue.add(key, { afterMs: outcome.withinMs });
         if (isConflict(outcome.error)) {
-          // Somebody else wrote first. Ordinary, and over as soon as the cache has caught up.
+          // Another client wrote first. This is normal, and resolves as soon as the cache catches up.
           outcomes.conflict++;
           logger.debug(`${name}: conflict`, { key, delayMs });
         } else {

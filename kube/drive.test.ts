@@ -65,7 +65,7 @@ test.each(Object.entries(cases))("%s", async (_, { shape, calls, outcome }) => {
   expect(driven.calls).toEqual(calls);
 });
 
-test("another error of the write is thrown, and no effect runs", async () => {
+test("any other write error is thrown, and no effect runs", async () => {
   const { calls, outcome } = setup({ persist: () => Promise.reject(problem(500, "InternalError")) });
   await expect(outcome).rejects.toMatchObject({ code: 500 });
   expect(calls).toEqual([]);
@@ -77,7 +77,7 @@ test("an effect that fails ends the pass with its error", async () => {
   expect(calls).toEqual(["persist Pending > Running"]);
 });
 
-test("with lanes, an effect that fails keeps back only its own lane", async () => {
+test("with lanes, a failed effect blocks only its own lane", async () => {
   const calls: string[] = [];
   const { outcome } = setup({
     step: () => ({ changed: true, status: "Running", effects: ["a bad", "a next", "b fine"] }),

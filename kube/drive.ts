@@ -4,35 +4,35 @@ import type { Clock } from "#kube/ports.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { type Lanes, runLanes } from "./lanes.ts";
 
-/** What a pure step made of what was seen. */
+/** The result of a pure step over the observed state. */
 export interface Step<Status, Effect> {
-  /** Whether `status` differs from what is stored; false when the machine kept its state. */
+  /** Whether `status` differs from the stored status. False if the statechart kept its state. */
   readonly changed: boolean;
   readonly status: Status;
-  /** Idempotent, and derived again from the stored status by the next pass if this one does not get to them. */
+  /** The effects are idempotent. If this pass does not perform them, the next pass derives them again from the stored status. */
   readonly effects: readonly Effect[];
 }
 
 export interface Drive<Seen, Status, Effect> {
   /** Reads everything that the decision needs from caches. No other step reads. Returns undefined if the object does not exist. */
   gather(): Seen | undefined | Promise<Seen | undefined>;
-  /** Pure: observes and steps the machine until it settles. A long one lets others have their turn on the way. */
+  /** Observes and steps the statechart until it settles. It is pure, and a long step yields along the way. */
   step(seen: Seen, now: number): Step<Status, Effect> | Promise<Step<Status, Effect>>;
   /**
-   * Writes the status, once, with the resourceVersion of what was seen, and notes the answer in the cache. This write
-   * is the claim: after it, and only after it, effects may follow.
+   * Writes the status once, with the observed resourceVersion, and records the response in the cache. This write is the claim,
+   * so effects may run only after it.
    */
   persist(seen: Seen, status: Status): Promise<void>;
   run(effect: Effect, seen: Seen): Promise<void>;
-  /** Which effects may run side by side; without it they run one after the other, and the first that fails is the last. */
+  /** Determines which effects may run concurrently. Without it, effects run sequentially and stop at the first failure. */
   readonly lanes?: Lanes<Effect>;
-  /** What to wait for in the stored state. */
+  /** Returns what to wait for in the stored state. */
   nextWake(status: Status, seen: Seen, now: number): Outcome;
 }
 
 /**
- * One pass: gather, step, persist, effects. On a conflict everything computed is thrown away, and the next pass
- * starts from fresh objects. When an effect fails the pass is tried again.
+ * Runs one pass: gather, step, persist, effects. On a conflict, the results are discarded and the next pass starts from fresh
+ * objects. If an effect fails, the pass is retried.
  */
 export async function drive<Seen, Status, Effect>(
   shape: Drive<Seen, Status, Effect>,
@@ -50,7 +50,7 @@ export async function drive<Seen, Status, Effect>(
       await shape.persist(seen, status);
     } catch (error) {
       if (isConflict(error)) return retry(error);
-      // Deleted meanwhile. A namesake, if there is one, wakes us by its own event.
+      // The object was deleted in the meantime. A new object with the same name triggers its own pass.
       if (isNotFound(error)) return done;
       throw error;
     }
@@ -59,7 +59,7 @@ export async function drive<Seen, Status, Effect>(
   let failure: unknown;
   try {
     await runLanes(effects, lanes, async (effect) => {
-      // Who lost the lease, or stops, leaves the rest to the next holder.
+      // A process that has lost the lease or is stopping leaves the rest to the next leader.
       if (!signal?.aborted) await shape.run(effect, seen);
     });
   } catch (error) {
@@ -68,6 +68,6 @@ export async function drive<Seen, Status, Effect>(
   if (signal?.aborted) return retry(signal.reason);
   const wake = shape.nextWake(status, seen, now);
   if (failure === undefined) return wake;
-  // A deadline is kept however often an effect fails.
+  // A deadline is honored however often an effect fails.
   return retry(failure, wake.kind === "after" ? wake.ms : undefined);
 }

@@ -35,7 +35,7 @@ function setup() {
 
 const run = { apiVersion: "kruntimes.io/v1alpha1", kind: "Run", name: "a", namespace: "ns", uid: "u1" };
 
-test("an event has everything that events.k8s.io/v1 demands", async () => {
+test("an event has every field that events.k8s.io/v1 requires", async () => {
   const { clock, recorder, stored } = setup();
   recorder.event(run, "Warning", "PodDeleted", "the Pod is gone");
   await clock.settle();
@@ -56,7 +56,7 @@ test("an event has everything that events.k8s.io/v1 demands", async () => {
   expect(event).not.toHaveProperty("series");
 });
 
-test("an event about an object without namespace goes to default", async () => {
+test("an event about a cluster-scoped object is created in the default namespace", async () => {
   const { clock, recorder, stored } = setup();
   recorder.event({ apiVersion: "v1", kind: "Node", name: "n1" }, "Normal", "Seen", "here");
   await clock.settle();
@@ -76,7 +76,7 @@ test("a thousand equal events are one Event with a count, written at most every 
   expect(writes()).toBe(3);
 });
 
-test("different messages, types and objects are different Events; a pause of six minutes begins a new one", async () => {
+test("different messages, types and objects get separate Events, as does a pause of six minutes", async () => {
   const { clock, recorder, stored } = setup();
   recorder.event(run, "Normal", "Waiting", "no capacity");
   recorder.event(run, "Normal", "Waiting", "no Pod");
@@ -88,7 +88,7 @@ test("different messages, types and objects are different Events; a pause of six
   expect(await stored()).toHaveLength(5);
 });
 
-test("a series goes on when its Event has expired in the API server", async () => {
+test("a series continues after its Event has expired in the API server", async () => {
   const { clock, api, recorder, stored } = setup();
   recorder.event(run, "Normal", "Waiting", "no capacity");
   await clock.settle();
@@ -99,7 +99,7 @@ test("a series goes on when its Event has expired in the API server", async () =
   expect((await stored())[0]?.series?.count).toBe(2);
 });
 
-test("one object gets 25 different Events at once, then one every five minutes; others are not affected", async () => {
+test("each object gets a burst of 25 different Events, and then one every five minutes", async () => {
   const { clock, recorder, stored } = setup();
   for (let i = 0; i < 100; i++) recorder.event(run, "Normal", "Noise", `number ${i}`);
   recorder.event({ ...run, name: "b" }, "Normal", "Noise", "other");
@@ -111,7 +111,7 @@ test("one object gets 25 different Events at once, then one every five minutes; 
   expect(await stored()).toHaveLength(27);
 });
 
-test("long texts are cut at a whole character, long names and reasons too", async () => {
+test("long messages, names and reasons are truncated at a character boundary", async () => {
   const { clock, recorder, stored } = setup();
   recorder.event({ ...run, name: "n".repeat(253) }, "Normal", "R".repeat(200), "ü".repeat(2000));
   await clock.settle();
@@ -128,7 +128,7 @@ const terminating = failure(403, "Forbidden", "namespace ns is being terminated"
   ],
 });
 
-/** How often the API server is asked, and whether somebody is told, when it always answers like this. */
+/** How often the API server is called, and whether the failure is reported, if it always responds with this error. */
 const failures: Record<string, { error: Error; tries: number; logged: boolean }> = {
   "a namespace that terminates is the end of it": { error: new StatusError(terminating), tries: 1, logged: false },
   "a namespace that is gone is the end of it": {
@@ -162,7 +162,7 @@ test.each(Object.entries(failures))("%s", async (_, { error, tries, logged }) =>
   expect(clock.pending).toBe(0);
 });
 
-test("what could not be delivered is tried again with the next round, but not for ever", async () => {
+test("an undelivered event is retried in the next round, but not forever", async () => {
   const { clock, api, recorder, stored } = setup();
   api.before = () => Promise.reject(new TransportError("down"));
   recorder.event(run, "Normal", "Waiting", "no capacity");
@@ -174,7 +174,7 @@ test("what could not be delivered is tried again with the next round, but not fo
   expect(clock.pending).toBe(0);
 });
 
-test("close sends what waits, and gives up after its time", async () => {
+test("close sends pending events, and gives up after its timeout", async () => {
   const { clock, recorder, stored } = setup();
   recorder.event(run, "Normal", "Waiting", "no capacity");
   await clock.settle();

@@ -16,9 +16,9 @@ export interface RecorderOptions {
   readonly instance: string;
 }
 
-/** A recorder that can be brought to an end. */
+/** A recorder that can be closed. */
 export interface EventRecorder extends Recorder {
-  /** Sends what waits, for at most `ms` milliseconds; default 5,000. */
+  /** Sends the pending Events, for at most `ms` milliseconds. Defaults to 5,000. */
   close(ms?: number): Promise<void>;
 }
 
@@ -30,12 +30,12 @@ interface Series {
   readonly event: New<Event>;
   count: number;
   lastAt: number;
-  /** The count that the API server knows; 0 before the Event was created. */
+  /** The count that the API server has, or 0 before the Event is created. */
   sentCount: number;
   queued: boolean;
 }
 
-/** Repetitions within this time belong to one Event; as long as client-go takes it. */
+/** Repetitions within this time belong to one Event. The value matches client-go. */
 const SERIES_MS = 6 * 60_000;
 /** The minimum interval between reports of repetitions. */
 const REPEAT_MS = 30_000;
@@ -50,8 +50,8 @@ const MAX_REASON = 128;
 const MAX_NAME = 236;
 
 /**
- * Emits Events in the background: equal ones become a series of one Event, one object cannot flood the API server, and
- * what cannot be delivered is logged and dropped.
+ * Emits Events in the background. Equal Events are merged into a series, Events are rate-limited per object, and undeliverable
+ * Events are logged and dropped.
  */
 export function createRecorder(options: RecorderOptions): EventRecorder {
   const { clock, random, logger, component, instance } = options;
@@ -92,7 +92,7 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
       } catch (error) {
         if (!isTransient(error)) {
           series.delete(item.key);
-          // An Event in a namespace that goes away can never be stored: that is no news.
+          // An Event in a terminating namespace can never be stored, which is not worth logging.
           if (isNotFound(error) || isTerminating(error)) return;
         }
         if (!isTransient(error) || tries === MAX_TRIES) {
@@ -111,14 +111,14 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
     const count = item.count;
     const seriesUpdate = { count, lastObservedTime: timestamp(item.lastAt) };
     if (item.sentCount === 0) {
-      // Repetitions that came before the first delivery are part of it.
+      // Repetitions from before the first delivery are included in it.
       await api.create(count > 1 ? { ...event, series: seriesUpdate } : event);
     } else {
       try {
         await api.patch({ name, namespace }, { series: seriesUpdate });
       } catch (error) {
         if (!isNotFound(error)) throw error;
-        // Events expire in the API server, after an hour as a rule.
+        // Events expire in the API server, usually after an hour.
         await api.create({ ...event, series: seriesUpdate });
       }
     }
@@ -210,13 +210,13 @@ function isTransient(error: unknown): boolean {
   return error instanceof StatusError && (error.code === 429 || error.code >= 500);
 }
 
-/** The namespace is being deleted: it takes no new objects. */
+/** Whether the error means that the namespace is terminating and accepts no new objects. */
 export function isTerminating(error: unknown): boolean {
   if (!(error instanceof StatusError) || error.code !== 403) return false;
   return (error.status.details?.causes ?? []).some(({ reason }) => reason === "NamespaceTerminating");
 }
 
-/** At most `bytes` of UTF-8, without half a character at the end. */
+/** Truncates a string to at most `bytes` of UTF-8, without splitting a character. */
 function shorten(text: string, bytes: number): string {
   const encoded = Buffer.from(text, "utf8");
   if (encoded.length <= bytes) return text;

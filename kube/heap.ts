@@ -1,4 +1,4 @@
-/** A binary heap: the smallest element by `before` comes out first. Push and pop are O(log n). */
+/** A binary heap that returns the smallest element, according to `before`, first. Push and pop are O(log n). */
 export class Heap<T> {
   readonly #items: T[] = [];
   readonly #before: (a: T, b: T) => boolean;
@@ -52,7 +52,7 @@ export class Heap<T> {
     this.#items.length = 0;
   }
 
-  /** Drops what does not satisfy `keep`; O(n log n). */
+  /** Drops the items that do not satisfy `keep`, in O(n log n). */
   retain(keep: (item: T) => boolean): void {
     const kept = this.#items.filter(keep);
     this.#items.length = 0;

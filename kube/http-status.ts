@@ -2,7 +2,7 @@ import type { ApiStatus } from "#api/meta.ts";
 import { isObject } from "#kube/json.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 
-/** Reasons of metav1.Status for answers that bring none. */
+/** The metav1.Status reasons for responses that have no reason. */
 const reasons: Readonly<Record<number, string>> = {
   400: "BadRequest",
   401: "Unauthorized",
@@ -22,12 +22,12 @@ const reasons: Readonly<Record<number, string>> = {
 };
 
 /**
- * The error for an answer that is not 2xx: the Status in its body, or one made from what proxies, load balancers and
- * panicking servers send instead.
+ * Builds the error for a non-2xx response. Uses the Status in its body, or creates a Status from whatever a proxy, load balancer
+ * or panicking server sent instead.
  *
- * @param what request in words, for the message.
+ * @param what a description of the request, for the message.
  * @param retryAfter the Retry-After header, if any.
- * @param now wall clock in milliseconds, for a Retry-After that is a date.
+ * @param now the wall-clock time in milliseconds, for a Retry-After that is a date.
  */
 export function statusError(
   what: string,

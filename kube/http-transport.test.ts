@@ -46,7 +46,7 @@ const map = (name: string, data: Record<string, string> = {}): ConfigMap => ({
 const path = "/api/v1/namespaces/ns/configmaps";
 const any = () => true;
 
-test("200 calls, one after the other and ten at a time, need a handful of connections", async () => {
+test("200 calls, sequential or ten at a time, need only a few connections", async () => {
   const server = await roughServer();
   const maps = createClient(connect(server.url)).of(configMaps);
   for (let i = 0; i < 100; i++) await maps.list({ namespace: "ns" });
@@ -74,7 +74,7 @@ test("leases do not wait behind calls that hang, and streams do not use up the c
   await eventually("all watches are closed", () => server.openWatches === 0);
 });
 
-test("a write that is given up while it waits for a connection ends at once, and is never sent", async () => {
+test("a write that is aborted while waiting for a connection ends immediately, and is never sent", async () => {
   const server = await roughServer();
   const held = Promise.withResolvers<() => void>();
   server.always(
@@ -95,7 +95,7 @@ test("a write that is given up while it waits for a connection ends at once, and
   expect(server.received.map(({ request }) => request.method)).toEqual(["GET", "GET"]);
 });
 
-test("answers of the API server come as StatusError, told apart by code and reason", async () => {
+test("API server errors become a StatusError with their code and reason", async () => {
   const server = await roughServer();
   const maps = createClient(connect(server.url)).of(configMaps);
   await expect(maps.get({ namespace: "ns", name: "a" })).rejects.toSatisfy(isNotFound);
@@ -109,7 +109,7 @@ test.each([
   [404, "404 page not found", 404, "NotFound", "404 NotFound: 404 page not found"],
   [503, "", 503, "ServiceUnavailable", "503 ServiceUnavailable"],
   [401, '{"kind":"Other"}', 401, "Unauthorized", '401 Unauthorized: {"kind":"Other"}'],
-])("an answer %i that is no Status (%s) becomes one", async (sent, body, code, reason, message) => {
+])("a %i response that is not a Status (%s) is converted to one", async (sent, body, code, reason, message) => {
   const server = await roughServer();
   server.always(any, ({ response }) => {
     response.writeHead(sent).end(body);
@@ -122,7 +122,7 @@ test.each([
   expect((error as Error).message).toBe(`GET ${path}: ${message}`);
 });
 
-test("warnings of the server are passed on, with answers of every kind", async () => {
+test("server warnings are passed on for every kind of response", async () => {
   const server = await roughServer();
   const warnings: string[] = [];
   const transport = connect(server.url, { onWarning: (text) => warnings.push(text) });
@@ -136,7 +136,7 @@ test("warnings of the server are passed on, with answers of every kind", async (
   expect(warnings).toEqual(["a", "b", "c"]);
 });
 
-test("429 is tried again after Retry-After, spread, by the given clock", async () => {
+test("a 429 is retried after Retry-After, with jitter, on the given clock", async () => {
   const server = await roughServer();
   const clock = new VirtualClock();
   server.next(any, ({ response }) => sendStatus(response, 429, "TooManyRequests", { "retry-after": "7" }));
@@ -151,7 +151,7 @@ test("429 is tried again after Retry-After, spread, by the given clock", async (
   expect(server.received).toHaveLength(2);
 });
 
-test("after three more tries the refusal is given to the caller, with the time it names", async () => {
+test("after three retries the caller gets the rejection, with its retry time", async () => {
   const server = await roughServer();
   server.always(any, ({ response }) => sendStatus(response, 503, "ServiceUnavailable", { "retry-after": "0" }));
   const error = await connect(server.url)
@@ -165,7 +165,7 @@ test.each([
   ["a Retry-After beyond the deadline", 429, { "retry-after": "60" }, 60_000],
   ["503 without Retry-After, which may have taken effect", 503, {}, undefined],
   ["500 without Retry-After", 500, {}, undefined],
-])("is not tried again: %s", async (_, code, headers, retryAfterMs) => {
+])("is not retried: %s", async (_, code, headers, retryAfterMs) => {
   const server = await roughServer();
   server.always(any, ({ response }) => sendStatus(response, code, "Reason", headers));
   const error = await connect(server.url)
@@ -175,14 +175,14 @@ test.each([
   expect(server.received).toHaveLength(1);
 });
 
-test.each([500, 502, 503, 504])("%i with Retry-After is tried again, as client-go does", async (code) => {
+test.each([500, 502, 503, 504])("%i with Retry-After is retried, as in client-go", async (code) => {
   const server = await roughServer();
   server.next(any, ({ response }) => sendStatus(response, code, "Reason", { "retry-after": "0" }));
   expect(await connect(server.url).request({ method: "GET", path })).toMatchObject({ kind: "List" });
   expect(server.received).toHaveLength(2);
 });
 
-test("a creation that timed out at the server is not sent again: it may have taken effect", async () => {
+test("a create that timed out at the server is not resent, because it may have taken effect", async () => {
   const server = await roughServer();
   server.always(any, ({ response }) => sendStatus(response, 504, "Timeout", { "retry-after": "0" }));
   await expect(connect(server.url).request({ method: "POST", path, body: map("a") })).rejects.toMatchObject({
@@ -191,7 +191,7 @@ test("a creation that timed out at the server is not sent again: it may have tak
   expect(server.received).toHaveLength(1);
 });
 
-test("a signal ends the pause before the next try", async () => {
+test("a signal ends the delay before the next retry", async () => {
   const server = await roughServer();
   const clock = new VirtualClock();
   const stop = new AbortController();
@@ -204,7 +204,7 @@ test("a signal ends the pause before the next try", async () => {
   expect(clock.pending).toBe(0);
 });
 
-test("a server that accepts and says nothing ends the call at its deadline", async () => {
+test("a call to a server that accepts but never responds ends at its deadline", async () => {
   const server = await roughServer();
   const clock = new VirtualClock();
   server.always(any, () => {});
@@ -216,7 +216,7 @@ test("a server that accepts and says nothing ends the call at its deadline", asy
   await eventually("the connection is closed", () => server.openSockets === 0);
 });
 
-test("a server that stops within the body ends the call at its deadline", async () => {
+test("a call to a server that stalls in the body ends at its deadline", async () => {
   const server = await roughServer();
   const clock = new VirtualClock();
   server.always(any, ({ response }) => {
@@ -233,7 +233,7 @@ test("a server that stops within the body ends the call at its deadline", async 
 test.each([
   ["no JSON", "hello", "the response is not JSON: hello"],
   ["too large", `"${"x".repeat(5000)}"`, "the response is larger than 4096 bytes"],
-])("an answer that is %s is a TransportError", async (_, body, message) => {
+])("a response that is %s is a TransportError", async (_, body, message) => {
   const server = await roughServer();
   server.always(any, ({ response }) => {
     response.writeHead(200).end(body);
@@ -243,7 +243,7 @@ test.each([
   await expect(call).rejects.toBeInstanceOf(TransportError);
 });
 
-test("text comes as text when the caller asks for it", async () => {
+test("text is returned as text when the caller asks for it", async () => {
   const server = await roughServer();
   server.always(any, ({ response }) => {
     response.writeHead(200, { "content-type": "text/plain" }).end("line\n");
@@ -251,7 +251,7 @@ test("text comes as text when the caller asks for it", async () => {
   expect(await connect(server.url).request({ method: "GET", path: "/log", accept: "*/*" })).toBe("line\n");
 });
 
-test("nobody listens: a TransportError that names the call", async () => {
+test("a refused connection is a TransportError that names the call", async () => {
   const server = await roughServer();
   const { url } = server;
   await server.stop();
@@ -261,7 +261,7 @@ test("nobody listens: a TransportError that names the call", async () => {
   await expect(call).rejects.toThrow(`GET ${path}: `);
 });
 
-test("a read on a kept connection that the server just closed is sent again, a write is not", async () => {
+test("on a reused connection that the server just closed, a read is resent but a write is not", async () => {
   const server = await roughServer();
   const maps = createClient(connect(server.url)).of(configMaps);
   await maps.list({ namespace: "ns" });
@@ -273,7 +273,7 @@ test("a read on a kept connection that the server just closed is sent again, a w
   expect(server.received).toHaveLength(4);
 });
 
-test("a server that resets every read is not asked for ever", async () => {
+test("a server that resets every read is not retried forever", async () => {
   const server = await roughServer();
   server.always(any, ({ incoming }) => void incoming.socket.destroy());
   await expect(connect(server.url).request({ method: "GET", path })).rejects.toBeInstanceOf(TransportError);
@@ -286,7 +286,7 @@ const contentTypes = [
   ["application/strategic-merge-patch+json", "application/strategic-merge-patch+json"],
 ] as const;
 
-test.each(contentTypes)("a patch of type %s travels as %s", async (type, header) => {
+test.each(contentTypes)("a patch of type %s is sent as %s", async (type, header) => {
   const server = await roughServer();
   server.always(any, ({ response }) => sendJson(response, 200, map("a")));
   const maps = createClient(connect(server.url)).of(configMaps);
@@ -296,7 +296,7 @@ test.each(contentTypes)("a patch of type %s travels as %s", async (type, header)
   expect(request).toMatchObject({ method: "PATCH", path: `${path}/a/status`, body: { data: {} } });
 });
 
-test("a server behind a path, and names and queries that need escaping", async () => {
+test("supports a server path prefix, and names and queries that need escaping", async () => {
   const server = await roughServer();
   server.always(any, ({ response }) => sendJson(response, 200, { items: [] }));
   const transport = connect(`${server.url}/clusters/c1/`);
@@ -304,7 +304,7 @@ test("a server behind a path, and names and queries that need escaping", async (
   expect(server.received[0]?.incoming.url).toBe("/clusters/c1/api/v1/pods?labelSelector=a%3Db%2Cc%21%3Dd");
 });
 
-test("the size of an answer is told", async () => {
+test("the size of a response is reported", async () => {
   const server = await roughServer();
   server.always(any, ({ response }) => {
     response.writeHead(200).end('{"a":"ü"}');
@@ -320,7 +320,7 @@ test("the size of an answer is told", async () => {
   expect(bytes).toBe(10);
 });
 
-test("a rotated token is read again after ten seconds, and at once when the old one is refused", async () => {
+test("a rotated token is reread after ten seconds, or immediately when the old one is rejected", async () => {
   const server = await roughServer();
   const clock = new VirtualClock();
   let token = "one";
@@ -358,11 +358,11 @@ test("a rotated token is read again after ten seconds, and at once when the old 
   valid = "somebody else";
   await expect(call()).rejects.toMatchObject({ code: 401 });
   await expect(call()).rejects.toMatchObject({ code: 401 });
-  // One more read at most: a program that gives credentials is not started for every refused call.
+  // At most one more read, because a credential plugin must not start for every rejected call.
   expect(reads).toBeLessThanOrEqual(4);
 });
 
-test("credentials that cannot be read for a moment stay in use", async () => {
+test("the current credentials stay in use while new ones cannot be read", async () => {
   const server = await roughServer();
   const clock = new VirtualClock();
   let broken = false;
@@ -378,7 +378,7 @@ test("credentials that cannot be read for a moment stay in use", async () => {
   expect(server.received.at(-1)?.incoming.headers.authorization).toBe("Bearer one");
 });
 
-test("a rotated client certificate is used by new calls, while an open watch goes on", async () => {
+test("new calls use a rotated client certificate, while an open watch continues", async () => {
   const authority = makeCertificate("authority");
   const serving = makeCertificate("server", authority);
   const ca = authority.cert;
@@ -412,7 +412,7 @@ test("a rotated client certificate is used by new calls, while an open watch goe
   );
 });
 
-test("a server with a certificate of an unknown authority is not talked to", async () => {
+test("a server certificate from an unknown CA is rejected", async () => {
   const serving = makeCertificate("server", makeCertificate("authority"));
   const server = await roughServer({ key: serving.key, cert: serving.cert });
   const call = connect(server.url, {
@@ -422,7 +422,7 @@ test("a server with a certificate of an unknown authority is not talked to", asy
   expect(server.received).toHaveLength(0);
 });
 
-/** A server that answers with raw text in pieces, then does `end`. */
+/** Starts a server that responds with raw text in chunks, and then performs `end`. */
 async function piecewise(pieces: (string | Buffer)[], end: "end" | "reset" | "hang"): Promise<Transport> {
   const server = await roughServer();
   server.always(isWatch, async ({ response }) => {
@@ -437,7 +437,7 @@ async function piecewise(pieces: (string | Buffer)[], end: "end" | "reset" | "ha
 
 const watchRequest = { method: "GET", path, query: { watch: "true" } } as const;
 
-test("lines arrive whole whatever the pieces, also when a character is cut in two", async () => {
+test("lines arrive intact for any chunking, even if a character is split", async () => {
   const text = Buffer.from('{"a":"ü"}\n\n{"b":2}\n{"c":3}\n');
   const cut = text.indexOf(0xc3) + 1;
   const transport = await piecewise(
@@ -455,7 +455,7 @@ test.each([
   ["a reset", ['{"a":1}\n'], "reset", `GET ${path}`],
   ["a line that is no JSON", ['{"a":1}\nhello\n'], "hang", "not JSON: hello"],
   ["a line without end", ['{"a":1}\n', `{"b":"${"x".repeat(2000)}`], "hang", "longer than 1000 bytes"],
-] as const)("%s: the stream gives what was whole, then throws", async (_, pieces, end, message) => {
+] as const)("%s: the stream yields the complete lines, then throws", async (_, pieces, end, message) => {
   const transport = await piecewise([...pieces], end);
   const lines: unknown[] = [];
   const read = async () => {
@@ -466,7 +466,7 @@ test.each([
   if (end !== "reset") expect(lines).toEqual([{ a: 1 }]);
 });
 
-test("a stream of many pieces arrives whole at a reader for whom it has to rest", async () => {
+test("a stream of many chunks arrives intact at a reader that applies backpressure", async () => {
   const bytes = randomBytes(2 * 1024 * 1024);
   const transport = await piecewise([bytes], "end");
   const got: Buffer[] = [];
@@ -498,7 +498,7 @@ test("the signal ends a stream quietly, and closes its connection", async () => 
   await eventually("the connection is closed", () => server.openSockets === 0);
 });
 
-test("close ends streams and calls, and later calls fail", async () => {
+test("close ends streams and calls, and makes later calls fail", async () => {
   const server = await roughServer();
   const transport = connect(server.url);
   const waiting = (await transport.stream(watchRequest))[Symbol.asyncIterator]().next();
@@ -516,7 +516,7 @@ test("close ends streams and calls, and later calls fail", async () => {
   await eventually("all connections are closed", () => server.openSockets === 0);
 });
 
-test("a deadline also covers the time until a stream opens, and not its life", async () => {
+test("a deadline covers the time until a stream opens, but not its lifetime", async () => {
   const server = await roughServer();
   const clock = new VirtualClock();
   const transport = connect(server.url, { clock });

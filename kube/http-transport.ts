@@ -17,33 +17,33 @@ import {
 import { warningsIn } from "#kube/warnings.ts";
 import { maxFailureBytes, tooLarge, type WholeAnswer, wholeAnswer } from "#kube/whole-answer.ts";
 
-/** How we show who we are, at one moment. */
+/** The credentials that identify the client at a given time. */
 export interface Credentials {
-  /** Sent with every request: `authorization`, impersonation. */
+  /** Headers that are sent with every request, for `authorization` and impersonation. */
   readonly headers: Readonly<Record<string, string | string[]>>;
   readonly tls?: TlsMaterial;
 }
 
 export interface HttpTransportOptions {
-  /** URL of the API server, with a path if it is behind one. */
+  /** The URL of the API server, including any path prefix. */
   readonly server: string;
   /**
    * Reads the current credentials from files or a plugin. Called at most every `credentialsMs`, and with `renew` after the
    * server rejected the previous credentials.
    */
   readonly credentials: (renew: boolean) => Promise<Credentials>;
-  /** Proxy that leads to the server: `http:`, `https:` or `socks5:`, with user and password if it wants them. */
+  /** The proxy for the server, as `http:`, `https:` or `socks5:`, with a user and password if it requires them. */
   readonly proxy?: URL | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** How long credentials are used before they are read again, in milliseconds; default 10,000. */
+  /** How long credentials are used before they are read again, in milliseconds. Defaults to 10,000. */
   readonly credentialsMs?: number;
   /** The number of connections for ordinary calls. Default: 16. Each stream has a dedicated connection, and leases have two. */
   readonly connections?: number;
-  /** Largest line of a stream in bytes; default 8 MiB (an object in etcd has at most 1.5 MiB). */
+  /** The maximum size of a stream's line, in bytes. Defaults to 8 MiB. An object in etcd has at most 1.5 MiB. */
   readonly maxLineBytes?: number;
-  /** Largest body of an answer in bytes; default 128 MiB. */
+  /** The maximum size of a response body, in bytes. Defaults to 128 MiB. */
   readonly maxBodyBytes?: number;
   readonly userAgent?: string;
   /** Called with each warning from the server, such as deprecated or unknown fields, or a warning from an admission webhook. */
@@ -66,12 +66,12 @@ interface Pools {
 
 type Answer = WholeAnswer | StreamedAnswer;
 
-/** Sends a request by the pool that is for it. */
+/** Sends a request through the appropriate pool. */
 type Way<A> = (pools: Pools, signal: AbortSignal, request: Dispatcher.DispatchOptions) => Promise<A>;
 
 const noTls: TlsMaterial = {};
 
-/** The transport to a real API server: HTTP/1.1 with connections that are kept and shared. */
+/** Creates the transport to a real API server. It uses HTTP/1.1 with shared keep-alive connections. */
 export function httpTransport(options: HttpTransportOptions): Transport {
   const { clock, random, logger } = options;
   const credentialsMs = options.credentialsMs ?? 10_000;
@@ -97,7 +97,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
         return value;
       })
       .catch((error: unknown) => {
-        // Files are replaced while we read them: the old credentials are mostly still good.
+        // Files can be replaced while they are read, and the old credentials are usually still valid.
         if (current === undefined) throw new TransportError("cannot read the credentials", { cause: error });
         logger.warn("could not read the credentials; keeping the previous credentials", { error });
         return current.value;
@@ -108,7 +108,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
     return reading;
   }
 
-  /** The pools for this TLS material. Calls on replaced pools run to their end, then their connections close. */
+  /** Returns the pools for this TLS material. Calls on replaced pools finish, and then their connections close. */
   function poolsFor(tls: TlsMaterial): Pools {
     if (pools !== undefined && tls === lastTls) return pools;
     lastTls = tls;
@@ -122,7 +122,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
         pipelining: 1,
         allowH2: false,
         keepAliveTimeout: 60_000,
-        // Deadlines are ours, by the clock that we were given.
+        // The transport enforces deadlines itself, on the injected clock.
         headersTimeout: 0,
         bodyTimeout: 0,
         connect: options.proxy === undefined ? connect : throughProxy(options.proxy, connect),
@@ -135,16 +135,16 @@ export function httpTransport(options: HttpTransportOptions): Transport {
     return pools;
   }
 
-  /** The credentials that were read last, unless it is time to read them again. */
+  /** Returns the most recently read credentials, unless it is time to read them again. */
   function known(renew: boolean): Credentials | undefined {
     if (current === undefined || clock.monotonic() - current.readAt >= credentialsMs) return undefined;
-    // A renewal may start a program: not more than once in a while, however many calls are refused.
+    // A renewal may start a program, so rate-limit renewals however many calls are rejected.
     return !renew || current.renewed ? current.value : undefined;
   }
 
   async function send<A>(request: ApiRequest, limit: CallLimit, way: Way<A>, renew: boolean): Promise<A> {
     const { signal } = limit;
-    // A plug-in may wait for somebody who logs in.
+    // A plugin may wait for the user to log in.
     const { headers, tls } = known(renew) ?? (await limit.hold(() => credentials(renew)));
     if (signal.aborted) throw signal.reason;
     return way(poolsFor(tls ?? noTls), signal, {
@@ -160,7 +160,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
     });
   }
 
-  /** Sends until there is a 2xx answer or an error that sending again cannot help. */
+  /** Sends the request until it gets a 2xx response or an error that a retry cannot fix. */
   async function answer<A extends Answer>(request: ApiRequest, limit: CallLimit, way: Way<A>): Promise<A> {
     let renew = false;
     let resent = false;
@@ -170,7 +170,8 @@ export function httpTransport(options: HttpTransportOptions): Transport {
         response = await send(request, limit, way, renew);
       } catch (error) {
         if (limit.signal.aborted) throw error;
-        // The server closed a kept connection just as we used it. Reading again does no harm; a write may have happened.
+        // The server closed a keep-alive connection just as it was reused. Repeating a read is harmless, but a write may have
+        // taken effect.
         if (request.method === "GET" && isBrokenSocket(error) && !resent) {
           resent = true;
           continue;
@@ -239,7 +240,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
         const { protocols } = request;
         const { signal, what } = limit;
         const all = { "user-agent": userAgent, ...headers };
-        // Loaded by those who use it: most processes of ours never do.
+        // Loaded lazily, because most kruntimes processes never need it.
         const { openWebSocket } = await import("#kube/web-socket.ts");
         const now = () => clock.now();
         const { proxy } = options;
@@ -251,7 +252,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
           if (error instanceof StatusError && error.code === 401) return open(true);
           throw error;
         });
-        // From now on only the caller's signal and the end of the transport close it.
+        // From now on, only the caller's signal or closing the transport closes it.
         limit.open();
         return socket;
       } catch (error) {
@@ -289,7 +290,7 @@ async function failureText({ body }: Answer): Promise<string> {
   return Buffer.concat(parts).toString("utf8");
 }
 
-/** The body as JSON; as text when the caller asked for something else and got text (logs). */
+/** Parses the body as JSON. Returns text if the caller asked for another type and got text, as for logs. */
 function parseAnswer(request: ApiRequest, response: WholeAnswer): unknown {
   const text = response.body.toString("utf8");
   if (text === "") return undefined;
@@ -304,7 +305,7 @@ function parseAnswer(request: ApiRequest, response: WholeAnswer): unknown {
   }
 }
 
-/** What an open stream brings; ends quietly when the reader, its signal or the transport ends it. */
+/** Yields the contents of an open stream. Ends without an error when the reader, its signal or the transport stops it. */
 function untilStopped<T>(limit: CallLimit, lines: AsyncIterator<T>): AsyncIterableIterator<T> {
   const ended: IteratorResult<T> = { done: true, value: undefined };
   return {

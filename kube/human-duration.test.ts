@@ -24,7 +24,7 @@ test.each([
   expect(humanDuration(milliseconds)).toBe(text);
 });
 
-test("an age counts from a time of the API and says when there is none", () => {
+test("an age counts from an API timestamp, and reports a missing timestamp", () => {
   const now = Date.parse("2026-01-01T00:01:00Z");
   expect(age("2026-01-01T00:00:00Z", now)).toBe("60s");
   expect(age(undefined, now)).toBe("<unknown>");

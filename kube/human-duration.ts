@@ -4,9 +4,10 @@ const day = 24 * hour;
 const year = 365 * day;
 
 /**
- * How kubectl writes an age: the two largest units while the larger one is small, then one (`95s`, `5m30s`, `2h`, `3d4h`).
+ * Formats an age as kubectl does, with the two largest units while the larger one is small, and otherwise one unit (`95s`,
+ * `5m30s`, `2h`, `3d4h`).
  *
- * @param milliseconds a little below zero counts as zero, because clocks differ
+ * @param milliseconds a slightly negative value counts as zero, because clocks differ
  */
 export function humanDuration(milliseconds: number): string {
   const seconds = Math.trunc(milliseconds / 1000);
@@ -27,7 +28,7 @@ function two(seconds: number, large: number, largeName: string, small: number, s
   return `${Math.trunc(seconds / large)}${largeName}${rest === 0 ? "" : `${rest}${smallName}`}`;
 }
 
-/** Time since a moment of the API, `<unknown>` where there is none. */
+/** Formats the time since an API timestamp, or `<unknown>` if there is none. */
 export function age(time: unknown, now: number): string {
   if (typeof time !== "string" || time === "") return "<unknown>";
   const at = Date.parse(time);

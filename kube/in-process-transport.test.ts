@@ -22,7 +22,7 @@ function setup(handler?: Partial<ApiHandler>) {
   return { clock, api, transport, maps: createClient(transport).of(configMaps) };
 }
 
-test("both sides own what they hold", async () => {
+test("the client and the server never share objects", async () => {
   const { maps } = setup();
   const sent = map("a");
   const created = await maps.create(sent);
@@ -43,7 +43,7 @@ test("a body arrives as over a wire: without undefined members, with toJSON", as
   expect(body).toStrictEqual({ at: "1970-01-01T00:00:00.000Z", list: [null, {}] });
 });
 
-test("an error that is no answer becomes status 500, with its cause", async () => {
+test("an unexpected error becomes status 500, with its cause", async () => {
   const bug = new Error("a bug in the server");
   const { transport } = setup({
     handle() {
@@ -59,7 +59,7 @@ test("a lost connection passes through", async () => {
   await expect(transport.request({ method: "GET", path })).rejects.toThrow(new TransportError("lost"));
 });
 
-test("a call ends at its deadline, and the server is told", async () => {
+test("a call ends at its deadline, and the server is notified", async () => {
   let signal: AbortSignal | undefined;
   const { clock, transport } = setup({
     handle(request) {
@@ -88,7 +88,7 @@ test("a call ends with the caller's signal, before and while it runs", async () 
   expect(api.requests).toHaveLength(1);
 });
 
-test("a watch gives events until the reader leaves, then the server's side ends too", async () => {
+test("a watch yields events until the reader stops, and then the server's side ends too", async () => {
   const { clock, api, maps } = setup();
   const stream = await maps.watch({ namespace: "ns", resourceVersion: "1000" });
   await maps.create(map("a"));
@@ -105,7 +105,7 @@ test("a watch gives events until the reader leaves, then the server's side ends 
 test.each([
   ["the signal", (stop: AbortController) => stop.abort()],
   ["closing the transport", (_: AbortController, close: () => Promise<void>) => close()],
-])("%s ends a watch that waits, quietly", async (_, end) => {
+])("%s ends a waiting watch without an error", async (_, end) => {
   const { clock, api, transport } = setup();
   const stop = new AbortController();
   const stream = await transport.stream({ method: "GET", path, query: { watch: "true" }, signal: stop.signal });
@@ -118,7 +118,7 @@ test.each([
   expect(api.watches).toBe(0);
 });
 
-test("return() ends a watch that waits, also when its source never moves again", async () => {
+test("return() ends a waiting watch, even if its source never yields again", async () => {
   const { transport } = setup({
     watch: async () => ({ [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) }),
   });
@@ -171,12 +171,12 @@ test("the client writes apiVersion and kind, deletes with preconditions, and fil
   });
 });
 
-test("an update without a name is refused before it is sent", () => {
+test("an update without a name is rejected before it is sent", () => {
   const { maps } = setup();
   expect(() => maps.update({ metadata: { uid: "uid", name: "" } })).toThrow("ConfigMap has no metadata.name");
 });
 
-test("listAll reads all pages, and begins again when the snapshot expired", async () => {
+test("listAll reads all pages, and restarts when the snapshot expires", async () => {
   const { api, maps } = setup();
   for (let i = 0; i < 1100; i++) await api.handle({ method: "POST", path, body: map(`m${i}`) });
   let expire = 1;
@@ -191,7 +191,7 @@ test("listAll reads all pages, and begins again when the snapshot expired", asyn
   await expect(listAll(maps)).rejects.toSatisfy(isGone);
 });
 
-test("a limited transport sends nothing once the right has ended, and ends what is under way", async () => {
+test("a limited transport sends nothing after its permission ends, and aborts calls in progress", async () => {
   const { clock, api, transport } = setup();
   const right = new AbortController();
   let permitted = true;

@@ -9,18 +9,18 @@ import { type ApiRequest, failure, StatusError, type Transport, TransportError }
  * lost connection (fault injection). Any other error becomes status 500.
  */
 export interface ApiHandler {
-  /** Answers one request. The body it gets is its own; what it returns is copied and never changed by callers. */
+  /** Handles one request. The handler owns the body that it receives. Its result is copied, so callers never modify it. */
   handle(request: ApiRequest): Promise<unknown>;
   /**
-   * Opens a stream (watch, follow). `request.signal` is always set and is aborted when the reader goes away: the
-   * iterable must end then, also while it waits for the next event.
+   * Opens a stream (watch, follow). `request.signal` is always set, and is aborted when the reader stops. The iterable must then
+   * end, even while it is waiting for the next event.
    */
   watch(request: ApiRequest): Promise<AsyncIterable<unknown>>;
 }
 
 /**
- * The transport to an {@link ApiHandler}, with the manners of a network: both sides own what they hold (every body is
- * copied once at the door, about a microsecond for 30 members), calls have deadlines, signals end them.
+ * Creates a transport to an {@link ApiHandler} that behaves like a network. Calls have deadlines and can be aborted by signals.
+ * The two sides share no objects, because every body is copied once, which takes about a microsecond for 30 members.
  */
 export function memoryTransport(server: ApiHandler, clock: Clock): Transport {
   const closing = new AbortController();
@@ -59,7 +59,7 @@ function received(request: ApiRequest, { signal }: CallLimit): ApiRequest {
   return { ...request, ...(request.body === undefined ? {} : { body: copyJson(request.body) }), signal };
 }
 
-/** What `work` comes to, unless the limit ends first: then its result is dropped. */
+/** Returns the result of `work`, unless the limit ends first, in which case the result is dropped. */
 function within<R>({ signal }: CallLimit, work: () => Promise<R>): Promise<R> {
   return new Promise<R>((resolve, reject) => {
     if (signal.aborted) return reject(signal.reason);
@@ -81,7 +81,7 @@ function events<T>(limit: CallLimit, source: AsyncIterable<unknown>): AsyncItera
   const iterator = source[Symbol.asyncIterator]();
   const ended: IteratorResult<T> = { done: true, value: undefined };
   let over = false;
-  /** Ends the call of `next` that waits. A promise raced against every event would collect them all. */
+  /** Ends the pending call of `next`. Racing one promise against every event would retain all of the events. */
   let interrupt = () => {};
   const finish = (): IteratorResult<T> => {
     if (over) return ended;
@@ -89,7 +89,7 @@ function events<T>(limit: CallLimit, source: AsyncIterable<unknown>): AsyncItera
     limit.release();
     limit.abort();
     interrupt();
-    // Not awaited: a source that is busy would keep the reader waiting. The signal tells it to stop.
+    // Not awaited, because a busy source would block the reader. The signal tells the source to stop.
     iterator.return?.().catch(() => {});
     return ended;
   };

@@ -3,7 +3,7 @@ import type { Work } from "#api/work.ts";
 import { inSlices } from "./in-slices.ts";
 import type { Clock } from "./ports.ts";
 
-/** A clock that goes on by so much whenever it is asked. */
+/** A clock that advances by the given amount each time it is read. */
 function ticking(ms: number): Clock & { pauses: number } {
   let now = 0;
   return {
@@ -36,7 +36,7 @@ test.each([
   expect(clock.pauses).toBe(pauses);
 });
 
-test("what the work throws comes out", async () => {
+test("an error thrown by the work is propagated", async () => {
   // biome-ignore lint/correctness/useYield: it fails before it could be interrupted.
   const failing = (function* (): Work<never> {
     throw new Error("no");

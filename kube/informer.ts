@@ -8,22 +8,22 @@ export interface InformerOptions<T extends KubeObject, I extends string> {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Only this namespace; default all. */
+  /** Restricts the informer to this namespace. Defaults to all namespaces. */
   readonly namespace?: string | undefined;
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
-  /** Drops what the readers do not need, e.g. annotations; `managedFields` are dropped in any case. */
+  /** Drops fields that readers do not need, e.g. annotations. `managedFields` are always dropped. */
   readonly transform?: (object: T) => T;
   readonly indexes?: Readonly<Record<I, (object: T) => Iterable<string>>>;
-  /** Freezes the cached objects: for tests. */
+  /** Freezes the cached objects. Used in tests. */
   readonly freeze?: boolean;
   /** See {@link ReflectorOptions.idleMs}. */
   readonly idleMs?: number | undefined;
 }
 
-/** A cache and what keeps it up to date. */
+/** A cache and the reflector that keeps it up to date. */
 export interface Informer<T extends KubeObject, I extends string = string> extends CacheReader<T, I> {
-  /** Starts to list and watch; ends when the signal is aborted. Called once. */
+  /** Starts listing and watching, until the signal is aborted. Call it once. */
   start(signal: AbortSignal): void;
   /** Resolves when a started informer has stopped, after which no connection is open and no listener is called. */
   stopped(): Promise<void>;
@@ -34,7 +34,7 @@ export interface Informer<T extends KubeObject, I extends string = string> exten
   stats(): ReflectorStats;
 }
 
-/** An informer for one kind; share it between the controllers that read the same selection. */
+/** Creates an informer for one kind. Share it between the controllers that read the same selection. */
 export function createInformer<T extends KubeObject, I extends string = never>(
   client: Client,
   resource: ResourceType<T>,

@@ -1,4 +1,4 @@
-/** JSONPath as Kubernetes has it, in printer columns and in `-o jsonpath`. */
+/** Kubernetes' JSONPath dialect, as used in printer columns and `-o jsonpath`. */
 
 type Values = readonly unknown[];
 type Step = (values: Values) => unknown[];
@@ -9,7 +9,7 @@ const plainError = (path: string, rest: string) =>
 /**
  * Finds all values at a path: `.a.b`, `['a']`, `[0]`, `[-1]`, `[1:3]`, `[*]`, `[?(@.type=="Ready")]`.
  *
- * @param unreadable makes the error for a path that cannot be read from `rest` on
+ * @param unreadable creates the error for a path that cannot be parsed, starting at `rest`
  */
 export function compileJsonPath(path: string, unreadable = plainError): (root: unknown) => Values {
   const steps: Step[] = [];
@@ -25,7 +25,7 @@ export function compileJsonPath(path: string, unreadable = plainError): (root: u
   return (root) => steps.reduce<Values>((values, step) => step(values), [root]);
 }
 
-/** A quoted text without its quotes and escapes. */
+/** Removes the quotes and escapes from a quoted string. */
 export function unquoted(text: string): string {
   const inner = text.slice(1, -1);
   return inner.replace(/\\(.)/g, (_, letter: string) => ({ n: "\n", t: "\t", r: "\r" })[letter] ?? letter);

@@ -44,7 +44,7 @@ test("the difference of two values, merged into the first, gives the second", ()
   );
 });
 
-test("the difference of equal values is nothing, and of near ones it is small", () => {
+test("the difference of equal values is empty, and that of similar values is small", () => {
   fc.assert(
     fc.property(value, (json) => {
       expect(diffMergePatch(json, copyJson(json))).toBeUndefined();
@@ -54,7 +54,7 @@ test("the difference of equal values is nothing, and of near ones it is small", 
   expect(diffMergePatch(from, { a: { b: 1, c: [1], d: {}, f: {} } })).toEqual({ a: { f: {} }, e: null });
 });
 
-test("a copy equals what a wire would make of it, and shares nothing", () => {
+test("a copy equals a JSON round trip, and shares nothing", () => {
   fc.assert(
     fc.property(fc.object(), (object) => {
       expect(copyJson({ object })).toEqual(JSON.parse(JSON.stringify({ object })));
@@ -67,7 +67,7 @@ test("a copy equals what a wire would make of it, and shares nothing", () => {
   expect(original.a.b).toHaveLength(1);
 });
 
-test("what JSON cannot say is left out or null, as JSON does it; a bigint is refused", () => {
+test("non-JSON values are omitted or become null, as in JSON, and a bigint is rejected", () => {
   const odd = { f: () => {}, list: [() => {}, Number.NaN], inf: Number.POSITIVE_INFINITY, zero: -0, gone: undefined };
   expect(copyJson<unknown>(odd)).toStrictEqual({ list: [null, null], inf: null, zero: 0 });
   expect(() => copyJson({ n: 1n })).toThrow(TypeError);

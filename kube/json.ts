@@ -1,10 +1,10 @@
-/** What JSON documents need beyond `JSON`: copies without text, merge patches. */
+/** JSON helpers that the built-in `JSON` lacks: copying without serializing, and merge patches. */
 import { jsonEqual } from "#api/json.ts";
 import type { Json } from "#api/meta.ts";
 
 type Members = Record<string, unknown>;
 
-/** Whether a value is an object in the sense of JSON: no array, not null. */
+/** Whether a value is a JSON object, and not an array or null. */
 export function isObject(value: unknown): value is Members {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
@@ -14,7 +14,7 @@ export interface Budget {
   bytes: number;
 }
 
-/** The body is larger, or nested deeper, than the server takes. */
+/** The body is larger or more deeply nested than the server accepts. */
 export class JsonLimitError extends Error {
   override readonly name = "JsonLimitError";
   readonly limit: "size" | "depth";
@@ -25,15 +25,15 @@ export class JsonLimitError extends Error {
   }
 }
 
-/** Deeper values would endanger the stack of every recursive walk; real manifests stay below 100. */
+/** Deeper values could overflow the stack in recursive walks. Real manifests stay below 100. */
 export const maxJsonDepth = 512;
 
 /**
- * A copy that shares nothing with its source, with the meaning JSON text would give it: members that are undefined or
- * functions vanish, `toJSON` is honoured, NaN and infinities become null.
+ * Returns a deep copy with the semantics of a JSON round trip. Members that are undefined or functions are dropped, `toJSON` is
+ * honored, and NaN and infinities become null.
  *
- * @param budget is charged with about the length of the JSON text.
- * @throws JsonLimitError with a budget, when it is spent or the nesting passes 512.
+ * @param budget is charged with roughly the length of the JSON text.
+ * @throws JsonLimitError if a budget is given, and it is exhausted or the nesting exceeds 512.
  */
 export function copyJson<T>(value: T, budget?: Budget): T {
   return copy(value, budget, 0) as T;
@@ -106,8 +106,8 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
 }
 
 /**
- * The smallest merge patch that turns `from` into `to`, or undefined when they are equal. Arrays are replaced whole.
- * Nulls inside `to` cannot be expressed by a merge patch and come out as removals.
+ * Returns the smallest merge patch that turns `from` into `to`, or undefined if they are equal. Arrays are replaced whole. A
+ * merge patch cannot express nulls inside `to`, so they become removals.
  */
 export function diffMergePatch(from: unknown, to: unknown): Json | undefined {
   if (!isObject(from) || !isObject(to)) return jsonEqual(from, to) ? undefined : (copyJson(to ?? null) as Json);
@@ -118,7 +118,7 @@ export function diffMergePatch(from: unknown, to: unknown): Json | undefined {
   for (const name of Object.keys(to)) {
     if (to[name] === undefined) continue;
     const old = getOwn(from, name);
-    // A new object is sent whole, not as a difference to nothing, so that empty objects arrive too.
+    // Send a new object whole instead of as a difference, so that empty objects are included too.
     const change = old === undefined ? (copyJson(to[name]) as Json) : diffMergePatch(old, to[name]);
     if (change !== undefined) setOwn(patch, name, change);
   }

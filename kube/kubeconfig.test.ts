@@ -48,7 +48,7 @@ function connect(file: string, clock = new VirtualClock()) {
   return { access, maps: createClient(transport).of(configMaps) };
 }
 
-test("certificates and keys in files beside the kubeconfig, replaced while it is in use", async () => {
+test("certificate and key files next to the kubeconfig can be replaced while it is in use", async () => {
   const authority = makeCertificate("authority");
   const serving = makeCertificate("server", authority);
   const server = await new RoughServer({
@@ -93,7 +93,7 @@ test("certificates and keys in files beside the kubeconfig, replaced while it is
   expect(peers).toEqual(["first", "second"]);
 });
 
-test("an exec plugin runs once for many calls, and again when its token is refused", async () => {
+test("an exec plugin runs once for many calls, and again when its token is rejected", async () => {
   const server = await new RoughServer().start();
   cleanups.push(() => server.stop());
   let valid = "token-1";
@@ -128,7 +128,7 @@ test("an exec plugin runs once for many calls, and again when its token is refus
   ]);
 });
 
-test("a token file is read again as soon as its token is refused", async () => {
+test("a token file is reread as soon as its token is rejected", async () => {
   const server = await new RoughServer().start();
   cleanups.push(() => server.stop());
   let valid = "one";
@@ -159,7 +159,7 @@ test.each([
   expect({ namespace, server }).toEqual({ namespace: "default", server: "https://example.test" });
 });
 
-test("verification settings and impersonation are taken over", async () => {
+test("verification settings and impersonation are applied", async () => {
   const { write } = await directory();
   const cluster = { server: "https://example.test", "insecure-skip-tls-verify": true, "tls-server-name": "api" };
   const file = await write("config", config(cluster, { token: "t", as: "somebody" }));
@@ -171,7 +171,7 @@ test("verification settings and impersonation are taken over", async () => {
 test.each([
   ["a context that is not there", {}, { context: "other" }, "has no context other; available contexts: ctx"],
   ["a cluster that is not there", { cluster: "gone" }, {}, "context ctx does not specify a cluster"],
-])("%s is refused with what to do", async (_, context, choice, message) => {
+])("%s is rejected with advice", async (_, context, choice, message) => {
   const { write } = await directory();
   const file = await write("config", config({ server: "https://example.test" }, {}, context));
   expect(() => loadClusterAccess({ file, ...choice })).toThrow(message);
@@ -184,14 +184,14 @@ test.each([
   "contexts: [{name: ctx}]\ncurrent-context: ctx",
   "users: {}",
   "- a",
-])("what is no kubeconfig is told so, in words about the file: %j", async (text) => {
+])("a file that is not a kubeconfig gets an error about the file: %j", async (text) => {
   const { write } = await directory();
   const file = await write("config", text);
   const error = expect.objectContaining({ name: "Error", message: expect.stringContaining("kubeconfig") });
   expect(() => loadClusterAccess({ file })).toThrow(error);
 });
 
-test("several files: the first current-context and the first of two equal names win; paths belong to their file", async () => {
+test("with several files, the first current-context and name win, and paths are relative to their file", async () => {
   const dev = await directory();
   const prod = await directory();
   await dev.write("token", "from dev");
@@ -217,7 +217,7 @@ test("several files: the first current-context and the first of two equal names 
   expect(loadClusterAccess({ file: [second, first] }).server).toBe("https://prod.test");
 });
 
-test("a token file goes with impersonation: groups, uid and extra fields too", async () => {
+test("a token file works with impersonation, including groups, uid and extra fields", async () => {
   const { write } = await directory();
   await write("token", "t\n");
   const user = {
@@ -248,7 +248,7 @@ test("repeated headers arrive as repeated headers", async () => {
   expect(server.received[0]?.incoming.headersDistinct["impersonate-group"]).toEqual(["ops", "dev"]);
 });
 
-test("a context without a user has the authority of its cluster", async () => {
+test("a context without a user uses its cluster's CA", async () => {
   const { write } = await directory();
   await write("ca.crt", "authority");
   const cluster = { server: "https://example.test", "certificate-authority": "ca.crt" };
@@ -256,7 +256,7 @@ test("a context without a user has the authority of its cluster", async () => {
   expect((await loadClusterAccess({ file }).credentials(false)).tls?.ca).toBe("authority");
 });
 
-test("a plugin learns of the cluster, and is found from the folder of its kubeconfig", async () => {
+test("a plugin receives the cluster information, and is resolved from its kubeconfig's directory", async () => {
   const { path, write } = await directory();
   const plugin = await write(
     "login",
@@ -280,7 +280,7 @@ test("a plugin learns of the cluster, and is found from the folder of its kubeco
   expect(headers).toEqual({ authorization: "Bearer false https://example.test us north" });
 });
 
-test("a plugin may take longer than a call: its time is its own", async () => {
+test("a plugin may take longer than a call, because it has a separate timeout", async () => {
   const server = await new RoughServer().start();
   cleanups.push(() => server.stop());
   const clock = new VirtualClock();
@@ -307,14 +307,14 @@ test.each([
   ],
   ["fails", { command: "sh", args: ["-c", "exit 3"] }, "the credential plugin sh ended with exit code 3"],
   ["prints no credential", { command: "echo", args: ["hello"] }, "did not print an ExecCredential"],
-])("a plugin that %s is told by name", async (_, exec, message) => {
+])("a plugin that %s is named in the error", async (_, exec, message) => {
   const { write } = await directory();
   const user = { exec: { apiVersion: "client.authentication.k8s.io/v1", ...exec } };
   const file = await write("config", config({ server: "https://example.test" }, user));
   await expect(loadClusterAccess({ file }).credentials(false)).rejects.toThrow(message);
 });
 
-test("a kubeconfig that PowerShell has written is read", async () => {
+test("a kubeconfig written by PowerShell can be read", async () => {
   const file = join((await directory()).path, "config");
   await writeFile(file, `\uFEFF${config({ server: "https://cluster.invalid" }, {})}`, "utf16le");
   expect(loadClusterAccess({ file }).server).toBe("https://cluster.invalid");

@@ -14,9 +14,9 @@ import { systemClock } from "#kube/system-clock.ts";
 import { decodeText } from "#kube/text-file.ts";
 import { checkYamlNesting } from "#kube/yaml.ts";
 
-/** Where to find a cluster: what `httpTransport` needs beyond clock, randomness and logger. */
+/** How to reach a cluster. This is everything that `httpTransport` needs except the clock, randomness and logger. */
 export interface ClusterAccess extends Pick<HttpTransportOptions, "server" | "credentials" | "proxy"> {
-  /** Namespace of the context, `default` if it names none. */
+  /** The context's namespace, or `default` if it has none. */
   readonly namespace: string;
 }
 
@@ -24,7 +24,7 @@ export interface ClusterAccess extends Pick<HttpTransportOptions, "server" | "cr
 export interface KubeconfigChoice {
   /** The file to read, or several files that are merged like the entries of `$KUBECONFIG`. */
   readonly file?: string | readonly string[] | undefined;
-  /** Context to use; default the current one. */
+  /** The context to use. Defaults to the current context. */
   readonly context?: string | undefined;
   readonly contents?: KubeconfigContents | undefined;
 }
@@ -32,7 +32,7 @@ export interface KubeconfigChoice {
 /** The content of files that the caller has already read, by path. Any other file is read synchronously. */
 export type KubeconfigContents = ReadonlyMap<string, Buffer>;
 
-/** A kubeconfig that is no YAML: the message has the file and the place. */
+/** A kubeconfig is not valid YAML. The message includes the file and the position. */
 export class NoYamlError extends Error {
   override readonly name = "NoYamlError";
 }
@@ -56,7 +56,7 @@ const filesOf = ({ file }: KubeconfigChoice, env: Readonly<Record<string, string
   return file ?? [env.KUBECONFIG || `${env.HOME}/.kube/config`];
 };
 
-/** Files as one kubeconfig. @throws Error for one that cannot be read */
+/** Reads and merges files into one kubeconfig. @throws Error if a file cannot be read */
 export function readKubeconfig(files: readonly string[], contents?: KubeconfigContents): Kubeconfig {
   return mergeKubeconfigs(files.map((file) => ({ file, value: readYaml(file, contents?.get(file)) })));
 }
@@ -72,7 +72,7 @@ function readYaml(file: string, given: Buffer | undefined): unknown {
     if (cause instanceof Error && "code" in cause && "path" in cause) {
       throw new Error(`the kubeconfig ${file} cannot be read: ${why}`, { cause });
     }
-    // Below its first line the library draws the place in the file.
+    // After its first line, the library's message shows an excerpt of the file.
     throw new NoYamlError(`the kubeconfig ${file} is not valid YAML: ${why.split("\n", 1)[0]?.replace(/:$/, "")}`, {
       cause,
     });
@@ -112,7 +112,7 @@ function clusterAccess(
   };
 }
 
-/** The precedence is client-go's: a token goes before a password, and what a plug-in gives is used where neither is there. */
+/** Follows client-go's precedence. A token wins over a password, and a plugin is used only if there is neither. */
 function credentialsOf(cluster: Entry, user: Entry): HttpTransportOptions["credentials"] {
   const { fields } = user;
   const impersonation = impersonationHeaders(fields);
@@ -139,7 +139,7 @@ function credentialsOf(cluster: Entry, user: Entry): HttpTransportOptions["crede
 
 const bearer = (token: string | undefined) => (token === undefined ? undefined : `Bearer ${token}`);
 
-/** A token file goes before a token: it is the newer one (client-go refreshes from it). */
+/** A token file takes precedence over a token, because it is more recent (client-go refreshes from it). */
 async function ownAuthorization({ file, fields }: Entry): Promise<string | undefined> {
   const tokenFile = text(fields.tokenFile);
   if (tokenFile !== undefined) return bearer((await readFile(resolve(dirname(file), tokenFile), "utf8")).trim());
@@ -149,7 +149,7 @@ async function ownAuthorization({ file, fields }: Entry): Promise<string | undef
   return `Basic ${Buffer.from(`${username ?? ""}:${password ?? ""}`).toString("base64")}`;
 }
 
-/** A certificate or key: data in the kubeconfig goes before the file that it names. */
+/** Reads a certificate or key. Inline data in the kubeconfig takes precedence over a referenced file. */
 async function pem({ file, fields }: Entry, field: string): Promise<string | undefined> {
   const data = text(fields[`${field}-data`]);
   if (data !== undefined) return Buffer.from(data, "base64").toString("utf8");

@@ -29,7 +29,7 @@ function setup(limit = 8) {
   };
 }
 
-test("lanes run side by side, the effects of one lane in order", async () => {
+test("lanes run concurrently, and the effects in a lane run in order", async () => {
   const { log, start, end } = setup();
   const all = start("a 1", "b 1", "a 2", "b 2");
   expect(log).toEqual(["a 1", "b 1"]);
@@ -52,7 +52,7 @@ test("no more lanes than the limit run at a time", async () => {
   await all;
 });
 
-test("a lane that fails keeps back what is behind it in that lane, and nothing else", async () => {
+test("a failure blocks only the later effects in its own lane", async () => {
   const { log, start, end, fail } = setup();
   const all = start("a 1", "b 1", "a 2", "b 2");
   const outcome = expect(all).rejects.toThrow("no");
@@ -63,7 +63,7 @@ test("a lane that fails keeps back what is behind it in that lane, and nothing e
   expect(log).toEqual(["a 1", "b 1", "b 2"]);
 });
 
-test("different failures are all told", async () => {
+test("all distinct failures are reported", async () => {
   const { start, fail } = setup();
   const outcome = expect(start("a 1", "b 1")).rejects.toMatchObject({ errors: [{ message: "x" }, { message: "y" }] });
   await fail("a 1", new Error("x"));
@@ -71,6 +71,6 @@ test("different failures are all told", async () => {
   await outcome;
 });
 
-test("nothing to do is no error", async () => {
+test("an empty list of effects is not an error", async () => {
   await setup().start();
 });

@@ -1,8 +1,8 @@
-/** How effects that do not depend on each other run side by side. */
+/** Determines how independent effects run concurrently. */
 export interface Lanes<Effect> {
-  /** Effects of one lane run in order, and an effect that fails keeps back only those behind it in its lane. */
+  /** Returns an effect's lane. Effects in a lane run in order, and a failed effect blocks only the later effects in its lane. */
   laneOf(effect: Effect): string;
-  /** Lanes at a time. */
+  /** The maximum number of concurrent lanes. */
   readonly limit: number;
 }
 

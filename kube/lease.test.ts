@@ -18,7 +18,7 @@ function cluster() {
   const api = new TinyApi();
   const direct = createClient(memoryTransport(api, clock)).of(leases);
   const stored = async () => (await direct.get(ref)) as Lease;
-  /** A process with its own wall clock, wrong by `skewMs`. */
+  /** A process with its own wall clock, which is off by `skewMs`. */
   function member(identity: string, skewMs = 0, options: Partial<LeaseOptions> = {}) {
     const own: Clock = {
       now: () => clock.now() + skewMs,
@@ -62,11 +62,11 @@ const isRenewal = ({ method }: ApiRequest) => method === "PUT";
 test.each([
   ["leaseDuration", { leaseDurationMs: 10_000, renewDeadlineMs: 10_000 }],
   ["renewDeadline", { renewDeadlineMs: 2400, retryPeriodMs: 2000 }],
-])("times that would let two hold the lease, or lose it by one slow call, are refused: %s", (field, times) => {
+])("timings that allow two leaders, or losing the lease to one slow call, are rejected: %s", (field, times) => {
   expect(() => cluster().member("a", 0, times)).toThrow(new RegExp(`^${field} .* must be longer than`));
 });
 
-test("the first takes the lease, the second waits, and gets it at once when the first gives it back", async () => {
+test("the first process takes the lease, and the second gets it as soon as it is released", async () => {
   const { clock, stored, member } = cluster();
   const a = member("a");
   const b = member("b");
@@ -91,7 +91,7 @@ test("the first takes the lease, the second waits, and gets it at once when the 
   expect(clock.pending).toBe(0);
 });
 
-test("a holder that cannot renew stops before another takes over, whatever their wall clocks say", async () => {
+test("a holder that cannot renew stops before another takes over, regardless of their wall clocks", async () => {
   const { clock, api, member } = cluster();
   const a = member("a");
   const b = member("b", 3_600_000);
@@ -120,7 +120,7 @@ test("a holder that cannot renew stops before another takes over, whatever their
   await clock.elapse(0);
 });
 
-test("who takes over waits as long as the holder was promised, also when that is longer than its own time", async () => {
+test("a successor waits for the holder's lease duration, even if its own is shorter", async () => {
   const { clock, api, member } = cluster();
   const a = member("a", 0, { leaseDurationMs: 60_000 });
   const b = member("b");
@@ -139,7 +139,7 @@ test("who takes over waits as long as the holder was promised, also when that is
   await clock.elapse(0);
 });
 
-test("the loss ends the holder's calls at once, also those under way", async () => {
+test("losing the lease ends the holder's calls immediately, including those in progress", async () => {
   const { clock, api, member } = cluster();
   const a = member("a");
   void a.run();
@@ -156,13 +156,13 @@ test("the loss ends the holder's calls at once, also those under way", async () 
   await expect(client.of(leases).create(other)).rejects.toThrow("may no longer make changes");
 });
 
-test("a process that was stopped for a while knows before its timers run that it holds nothing any more", async () => {
+test("a process that was paused knows that it has lost the lease before its timers run", async () => {
   const { clock, member } = cluster();
   const a = member("a");
   void a.run();
   await clock.elapse(100);
   const leadership = a.leadership() ?? expect.fail("not leading");
-  // As after SIGSTOP: time went by, and no timer has run yet.
+  // As after SIGSTOP, time has passed but no timer has run yet.
   const monotonic = clock.monotonic.bind(clock);
   clock.monotonic = () => monotonic() + 10_001;
   expect(leadership.signal.aborted).toBe(false);
@@ -173,7 +173,7 @@ test("a process that was stopped for a while knows before its timers run that it
   await clock.elapse(0);
 });
 
-test("the lost answer of a successful renewal does not lose the lease", async () => {
+test("a lost response to a successful renewal does not lose the lease", async () => {
   const { clock, api, member } = cluster();
   const a = member("a");
   void a.run();
@@ -190,7 +190,7 @@ test("the lost answer of a successful renewal does not lose the lease", async ()
   await clock.elapse(0);
 });
 
-test("the lost answer of the first write: the process finds itself in the lease and takes it", async () => {
+test("after a lost response to the first write, the process finds itself as holder and leads", async () => {
   const { clock, api, member } = cluster();
   let lost = 0;
   api.after = ({ method }) => {
@@ -238,19 +238,16 @@ test.each([
         body: { spec: { holderIdentity: "" } },
       }),
   ],
-])(
-  "a lease that somebody %s is lost for its holder, who does not take it back within the same term",
-  async (_, act) => {
-    const { clock, api, member } = cluster();
-    const a = member("a");
-    const run = a.run();
-    await clock.elapse(100);
-    await act(api);
-    await clock.elapse(6_000);
-    expect(await run).toBe(true);
-    expect(a.held()).toBe(false);
-  },
-);
+])("a lease that another client %s is lost, and its holder does not retake it in the same term", async (_, act) => {
+  const { clock, api, member } = cluster();
+  const a = member("a");
+  const run = a.run();
+  await clock.elapse(100);
+  await act(api);
+  await clock.elapse(6_000);
+  expect(await run).toBe(true);
+  expect(a.held()).toBe(false);
+});
 
 test.each([
   ["forward", 86_400_000],
@@ -273,7 +270,7 @@ test.each([
   await clock.elapse(5_000);
 });
 
-test("at a shutdown the lease is kept and renewed until the work has ended, then given back", async () => {
+test("on shutdown the lease is renewed until the work has ended, and then released", async () => {
   const { clock, member, stored, api } = cluster();
   const election = member("a").election;
   const stop = new AbortController();
@@ -316,20 +313,20 @@ test("a process that ends while it waits for the lease leaves nothing behind", a
   expect(clock.pending).toBe(0);
 });
 
-/** How the way of one process to the API server is for a while. */
+/** The state of one process's connection to the API server for a period of time. */
 const phase = fc.record({
   ms: fc.integer({ min: 1_000, max: 25_000 }),
   way: fc.constantFrom("good", "good", "slow there", "slow back", "requests lost", "answers lost"),
 });
 const ways = fc.array(phase, { minLength: 4, maxLength: 12 });
 
-test("with slow calls, lost requests and lost answers, two never hold the lease by local time", async () => {
+test("despite slow calls and lost requests or responses, two processes never both hold the lease", async () => {
   await fc.assert(
     fc.asyncProperty(ways, ways, ways, async (...phases) => {
       const { clock, api, member } = cluster();
       const names = ["a", "bb", "ccc"];
       const wayOf = (request: ApiRequest): string => {
-        // A read does not say who asks: it is the one that would write next, so all reads are good.
+        // A read does not identify its sender, who is the next to write, so all reads succeed.
         const at = names.indexOf((request.body as Lease | undefined)?.spec?.holderIdentity ?? "");
         let left = clock.monotonic();
         for (const { ms, way } of phases[at] ?? []) {

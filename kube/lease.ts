@@ -11,24 +11,27 @@ export interface LeaseOptions {
   readonly client: Client;
   readonly namespace: string;
   readonly name: string;
-  /** Of this process, never used by another: best with a random part. */
+  /** The unique identity of this process. It should include a random part. */
   readonly identity: string;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** How long others wait after the last renewal that they saw; default 15,000 ms, whole seconds. */
+  /** How long other processes wait after the last renewal that they observed. Must be whole seconds. Default: 15,000 ms. */
   readonly leaseDurationMs?: number;
   /** How long a leader continues without a successful renewal. Default: 10,000 ms. */
   readonly renewDeadlineMs?: number;
-  /** Time between two tries; default 2,000 ms, spread up to 1.2 times. */
+  /** The time between attempts, with a jitter of up to 1.2 times. Default: 2,000 ms. */
   readonly retryPeriodMs?: number;
 }
 
 /** The leadership of this process, which lasts while it holds the Lease. */
 export interface Leadership {
-  /** Aborted when the work has to end: the lease is lost, or the process shuts down. */
+  /** Aborted when the work has to end, because the lease is lost or the process is shutting down. */
   readonly signal: AbortSignal;
-  /** Whether the lease is held now, by the clock: also right when a timer is late because the process was stopped. */
+  /**
+   * Whether the lease is held now, according to the clock. This is correct even if a timer is late because the process was
+   * paused.
+   */
   held(): boolean;
   /**
    * The client for leader-only requests. Its calls fail immediately after the lease is lost. During a shutdown, they work until
@@ -43,18 +46,18 @@ export interface LeaseElection {
    * then waits for `lead` and releases the lease. Returns whether `lead` was called. Call it again to rejoin the election.
    */
   run(lead: (leadership: Leadership) => Promise<void>, signal: AbortSignal): Promise<boolean>;
-  /** Who holds the lease, as far as this process has seen. */
+  /** Returns the last holder that this process observed. */
   holder(): string | undefined;
 }
 
-/** Pauses are up to this many times the retry period. */
+/** Delays are up to this many times the retry period. */
 const JITTER = 1.2;
 
 /**
- * Leader election on a Lease. Only the local monotonic clock counts, never a time that another process wrote: a
- * holder stops `renewDeadline` after it *sent* its last successful renewal, another takes over `leaseDuration` after
- * it *saw* the last change. Since the one is shorter than the other, two never hold the lease at the same time, also
- * when clocks are set differently or are changed.
+ * Implements leader election on a Lease. It uses only the local monotonic clock, never a time that another process wrote. A
+ * holder stops `renewDeadline` after it *sent* its last successful renewal. Another process takes over `leaseDuration` after it
+ * *saw* the last change. The first duration is shorter than the second, so two processes never hold the lease at once, even if
+ * their clocks differ or are changed.
  */
 export function createLeaseElection(options: LeaseOptions): LeaseElection {
   const { clock, random, logger, identity, namespace, name } = options;
@@ -73,7 +76,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
 
   function note(lease: Lease): void {
     if (seen?.lease.metadata.resourceVersion === lease.metadata.resourceVersion) return;
-    // Somebody's release or our own write is a change too; a holder's renewal is what this is about.
+    // A release or this process's own write also counts as a change, although this is meant for the holder's renewals.
     seen = { lease, at: clock.monotonic() };
   }
 
@@ -102,7 +105,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
    * between.
    */
   async function tryOnce(signal: AbortSignal, holding: boolean): Promise<number | "lost" | undefined> {
-    // A renewal writes on what it wrote last; anything else looks first.
+    // A renewal builds on its previous write. Any other attempt reads the Lease first.
     if (seen === undefined || holderOf(seen.lease) !== identity) {
       try {
         note(await api.get({ namespace, name }, signal));
@@ -119,7 +122,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
   }
 
   function isExpired(lease: Lease): boolean {
-    // Their duration may be longer than ours, after a change of settings.
+    // The holder's duration may be longer than this process's, after a change of settings.
     const theirs = (lease.spec?.leaseDurationSeconds ?? 0) * 1000;
     return clock.monotonic() >= (seen?.at ?? 0) + Math.max(theirs, leaseDurationMs);
   }
@@ -130,8 +133,8 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
       note(from === undefined ? await api.create(claim(from)) : await api.update(claim(from)));
       return sentAt;
     } catch (error) {
-      // What is stored is not what we thought, or we do not know (the answer was lost): look before the next try. What
-      // others hold stays noted, with the time since when it is unchanged.
+      // The stored Lease differs from the expected one, or is unknown because the response was lost, so read it before the next
+      // attempt. A Lease that another process holds stays recorded, with the time of its last change.
       if (seen !== undefined && holderOf(seen.lease) === identity) seen = undefined;
       if (isConflict(error) || isAlreadyExists(error) || isNotFound(error)) return undefined;
       throw error;
@@ -165,7 +168,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
         seen !== undefined && holderOf(seen.lease) === identity ? seen.lease : await api.get({ namespace, name });
       seen = undefined;
       if (holderOf(lease) !== identity) return;
-      // The version makes sure that we do not take it from a successor.
+      // The resourceVersion ensures that this does not take the lease from a successor.
       const spec = { ...lease.spec, holderIdentity: "", renewTime: timestamp(clock.now()), leaseDurationSeconds: 1 };
       await api.update({ ...lease, spec });
     } catch (error) {
@@ -188,7 +191,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
       const lost = new AbortController();
       /** Aborted when the work has to end. */
       const ending = new AbortController();
-      /** Aborted when there is nothing left to renew for. */
+      /** Aborted when renewals are no longer needed. */
       const over = new AbortController();
       const lose = (why: string) => {
         lost.abort(new Error(`lease ${title} lost: ${why}`));

@@ -1,11 +1,11 @@
 import { type ApiRequest, type Transport, TransportError } from "#kube/transport.ts";
 
 export interface Limits {
-  /** Ends all calls, also those under way, when it is aborted. */
+  /** Aborting this signal ends all calls, including those in progress. */
   readonly signal?: AbortSignal;
-  /** Asked before each call, e.g. whether a lease is still held by the clock. */
+  /** Checked before each call, e.g. to verify by the clock that a lease is still held. */
   readonly permitted?: () => boolean;
-  /** Deadline of calls that name none, in milliseconds. */
+  /** The default timeout of a call, in milliseconds. */
   readonly timeoutMs?: number;
 }
 

@@ -1,6 +1,6 @@
 import { isNotFound } from "#kube/transport.ts";
 
-/** What a read gives, or undefined when there is no such object. Every other error passes. */
+/** Returns the result of a read, or undefined if the object does not exist. Rethrows any other error. */
 export async function orNothing<T>(reading: Promise<T>): Promise<T | undefined> {
   try {
     return await reading;

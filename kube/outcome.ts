@@ -1,12 +1,12 @@
 import type { Reason } from "#api/reasons.ts";
 
-/** How one pass over a key ended. There is no fifth way. */
+/** The four possible outcomes of a pass over a key. */
 export type Outcome =
-  /** Nothing to wait for: an event will wake us. */
+  /** There is nothing to wait for. An event triggers the next pass. */
   | { readonly kind: "done" }
-  /** Look again in `ms`: a deadline derived from status. Not an error, so no back-off grows. */
+  /** Reconcile again in `ms`, for a deadline derived from the status. This is not an error, so the back-off does not grow. */
   | { readonly kind: "after"; readonly ms: number; readonly why: string }
-  /** Try again with growing back-off; counted. `withinMs`: something else is due then, however far the back-off has grown. */
+  /** Retry with a growing back-off, and count the failure. `withinMs` caps the delay, because something else is due by then. */
   | { readonly kind: "retry"; readonly error: Error; readonly withinMs?: number }
   /** A permanent failure. It is recorded, and not retried until the next event. */
   | { readonly kind: "fatal"; readonly reason: Reason; readonly message: string };
@@ -18,8 +18,8 @@ export const done: Outcome = { kind: "done" };
 export const after = (ms: number, why: string): Outcome => ({ kind: "after", ms: Math.max(0, ms), why });
 
 /**
- * @param error what was thrown; becomes an Error if it is none
- * @param withinMs when something else is due, whatever the back-off
+ * @param error the thrown value, which is converted to an Error if necessary
+ * @param withinMs when something else is due, regardless of the back-off
  */
 export const retry = (error: unknown, withinMs?: number): Outcome => ({
   kind: "retry",
@@ -27,10 +27,13 @@ export const retry = (error: unknown, withinMs?: number): Outcome => ({
   ...(withinMs !== undefined && { withinMs }),
 });
 
-/** @param message for people: what is wrong, and what to do about it. */
+/** @param message explains the problem and how to fix it. */
 export const fatal = (reason: Reason, message: string): Outcome => ({ kind: "fatal", reason, message });
 
-/** The outcome that looks again first: for a pass that consists of several. Errors win over waits, fatal over all. */
+/**
+ * Combines the outcomes of a pass that has several parts, and returns the one that is due first. Errors win over waits, and a
+ * fatal outcome wins over all others.
+ */
 export function soonest(...outcomes: readonly Outcome[]): Outcome {
   const rank = { fatal: 3, retry: 2, after: 1, done: 0 } as const;
   return outcomes.reduce((best, next) => {
@@ -39,7 +42,7 @@ export function soonest(...outcomes: readonly Outcome[]): Outcome {
   }, done);
 }
 
-/** An Error for anything that can be thrown. */
+/** Converts any thrown value to an Error. */
 export function asError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }

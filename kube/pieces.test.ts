@@ -20,7 +20,7 @@ function arrange(options: { readonly gatherMs: number | undefined } = { gatherMs
   async function read(): Promise<void> {
     for await (const piece of pieces) got.push(piece);
   }
-  /** Pushes parts of these sizes. @returns the sizes of the pieces that came before any time has passed */
+  /** Pushes parts of these sizes. @returns the sizes of the pieces that were delivered without any delay */
   async function push(...sizes: readonly number[]): Promise<number[]> {
     for (const size of sizes) {
       pieces.push(Buffer.alloc(size));
@@ -32,14 +32,14 @@ function arrange(options: { readonly gatherMs: number | undefined } = { gatherMs
   return { clock, source, pieces, got, read, push, taken };
 }
 
-test("little is handed on at once", async () => {
+test("a small amount is delivered immediately", async () => {
   const { clock, read, push } = arrange();
   void read();
   expect(await push(100, busyBytes - 1, 1)).toEqual([100, busyBytes - 1, 1]);
   expect(clock.pending).toBe(0);
 });
 
-test("much waits for more until a piece is full or its time is over; after a small piece nothing waits", async () => {
+test("a busy stream is batched until a piece is full or times out, but not after a small piece", async () => {
   const { clock, read, push, taken } = arrange();
   void read();
   expect(await push(busyBytes, pieceBytes - busyBytes - 1)).toEqual([]);
@@ -50,13 +50,13 @@ test("much waits for more until a piece is full or its time is over; after a sma
   expect(await push(7)).toEqual([7]);
 });
 
-test("nothing waits unless that is asked for", async () => {
+test("nothing is delayed unless batching is requested", async () => {
   const { read, push } = arrange({ gatherMs: undefined });
   void read();
   expect(await push(busyBytes, busyBytes, 1)).toEqual([busyBytes, busyBytes, 1]);
 });
 
-test("the source rests while a full piece is not taken", async () => {
+test("the source is paused until a full piece is taken", async () => {
   const { source, pieces, push } = arrange();
   await push(pieceBytes - 1);
   expect(source.isPaused).toBe(false);
@@ -66,7 +66,7 @@ test("the source rests while a full piece is not taken", async () => {
   expect(source.isPaused).toBe(false);
 });
 
-test("an error comes after the bytes before it, which wait no longer", async () => {
+test("an error flushes the preceding bytes and is thrown after them", async () => {
   const { clock, pieces, read, push, taken } = arrange();
   const reading = read();
   await push(busyBytes);
@@ -75,7 +75,7 @@ test("an error comes after the bytes before it, which wait no longer", async () 
   expect([taken(), clock.pending]).toEqual([[busyBytes], 0]);
 });
 
-test("who leaves closes the source, and leaves no timer", async () => {
+test("a reader that stops closes the source, and leaves no timer", async () => {
   const { clock, source, pieces, read, push, taken } = arrange();
   const reading = read();
   await push(busyBytes);
@@ -84,7 +84,7 @@ test("who leaves closes the source, and leaves no timer", async () => {
   expect([source.isClosed, taken(), clock.pending]).toEqual([true, [], 0]);
 });
 
-test("all bytes come in their order, and none waits longer than its time, whatever the parts and the pauses", async () => {
+test("all bytes arrive in order and within the delay, for any parts and pauses", async () => {
   const part = fc.record({
     size: fc.oneof(fc.integer({ min: 1, max: 200 }), fc.integer({ min: 1, max: pieceBytes })),
     pauseMs: fc.nat(2 * gatherMs),

@@ -1,6 +1,6 @@
 import type { Cancel, Clock } from "#kube/ports.ts";
 
-/** A piece is full with so many bytes: the source rests until it is taken. */
+/** A piece is full at this many bytes. The source is paused until the piece is taken. */
 export const pieceBytes = 128 * 1024;
 
 /** A stream that delivers this many bytes at a time counts as busy, because no person reads that much live. */
@@ -15,7 +15,7 @@ export interface PiecesSource {
 
 export interface PiecesOptions {
   readonly clock: Clock;
-  /** How long bytes of a busy stream wait for more, in milliseconds; undefined: not at all. */
+  /** How long the bytes of a busy stream wait for more, in milliseconds. Undefined disables batching. */
   readonly gatherMs: number | undefined;
 }
 
@@ -29,7 +29,7 @@ export class Pieces implements AsyncIterableIterator<Buffer> {
   #parts: Buffer[] = [];
   #bytes = 0;
   #wasBusy = false;
-  /** The wait for more: not begun, under way, or over. */
+  /** The state of the batching delay: not started, running, or over. */
   #gathering: Cancel | "over" | undefined;
   #ended: { readonly error: Error | undefined } | undefined;
   #reader: PromiseWithResolvers<IteratorResult<Buffer>> | undefined;
@@ -46,13 +46,13 @@ export class Pieces implements AsyncIterableIterator<Buffer> {
     if (this.#bytes >= pieceBytes) this.#source.pause();
   }
 
-  /** @param error is thrown at the reader after what came before it */
+  /** @param error thrown to the reader after the preceding data */
   end(error?: Error): void {
     this.#ended ??= { error };
     this.#offer();
   }
 
-  /** Not to be called again before it has answered. */
+  /** Do not call this again until the previous call has resolved. */
   next(): Promise<IteratorResult<Buffer>> {
     const reader = Promise.withResolvers<IteratorResult<Buffer>>();
     this.#reader = reader;

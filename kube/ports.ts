@@ -1,15 +1,15 @@
 /**
- * Everything that touches the world comes in through one of these. Production passes the system adapters of
- * `kube/system.ts`, the simulation passes virtual ones; a lint rule keeps the world out of all other files.
+ * All access to the outside world goes through these ports. Production passes the system adapters from `kube/system.ts`, and the
+ * simulation passes virtual adapters. A lint rule prevents direct access in all other files.
  */
 
-/** Cancels a pending timer; calling it again does nothing. */
+/** Cancels a pending timer. Calling it again does nothing. */
 export type Cancel = () => void;
 
 export interface Clock {
-  /** Wall clock, milliseconds since the epoch, with a fraction where the platform has one. */
+  /** Returns the wall-clock time in milliseconds since the epoch, with a fraction if the platform provides one. */
   now(): number;
-  /** Milliseconds that never go backwards; for measuring durations only. */
+  /** Returns monotonic milliseconds. Use it only to measure durations. */
   monotonic(): number;
   /** Calls `fn` once after `ms` milliseconds. */
   after(ms: number, fn: () => void): Cancel;
@@ -22,7 +22,7 @@ export interface Random {
   uuid(): string;
 }
 
-/** Structured log of a component. `fields` are flat; objects are named by `namespace/name`. */
+/** A component's structured log. `fields` are flat, and objects are identified by `namespace/name`. */
 export interface Logger {
   debug(message: string, fields?: Readonly<Record<string, unknown>>): void;
   info(message: string, fields?: Readonly<Record<string, unknown>>): void;
@@ -30,7 +30,7 @@ export interface Logger {
   error(message: string, fields?: Readonly<Record<string, unknown>>): void;
 }
 
-/** Emits Kubernetes Events; never throws and never blocks the caller. */
+/** Emits Kubernetes Events. It never throws and never blocks the caller. */
 export interface Recorder {
   event(
     about: { apiVersion: string; kind: string; name: string; namespace?: string; uid?: string },

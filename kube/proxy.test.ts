@@ -24,7 +24,7 @@ async function apiServer() {
   return server;
 }
 
-/** Lists through a proxy that leads every name to the server. */
+/** Lists through a proxy that routes every host name to the server. */
 async function listThrough(proxy: URL, server: string) {
   const transport = httpTransport({
     server,
@@ -47,7 +47,7 @@ function joined(client: Socket, port: number, begin: () => void) {
   for (const socket of [client, upstream]) socket.on("error", () => {});
 }
 
-test("requests go through an HTTP proxy that wants a password, encrypted for the server", async () => {
+test("requests use an HTTP proxy that requires a password, and are encrypted for the server", async () => {
   const api = await apiServer();
   const asked: unknown[] = [];
   const proxy = createServer().on("connect", (request, socket) => {
@@ -62,7 +62,7 @@ test("requests go through an HTTP proxy that wants a password, encrypted for the
   expect(api.received[0]?.incoming.headers.authorization).toBe("Bearer t");
 });
 
-test("a proxy that refuses is named, with its answer", async () => {
+test("a proxy's rejection is reported with its name and response", async () => {
   const proxy = createServer().on("connect", (_, socket) => socket.end("HTTP/1.1 403 Forbidden\r\n\r\n"));
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   cleanups.push(() => proxy.close());

@@ -4,10 +4,10 @@ import type { Socket } from "node:net";
 import { buildConnector } from "undici";
 
 /**
- * Connects to servers through a proxy: by CONNECT, or SOCKS5 where the host's name is resolved by the proxy. TLS is between us and
- * the server, so the proxy sees neither credentials nor objects.
+ * Connects to servers through a proxy, using CONNECT, or SOCKS5 with the proxy resolving the host name. TLS runs between the
+ * client and the server, so the proxy sees neither credentials nor objects.
  *
- * @param tls what the connection to the server itself needs
+ * @param tls the TLS options for the connection to the server itself
  */
 export function throughProxy(proxy: URL, tls: buildConnector.BuildOptions): buildConnector.connector {
   const connect = buildConnector(tls);

@@ -28,8 +28,8 @@ const map = (name: string, value = "", labels: Record<string, string> = {}): Con
 });
 
 /**
- * An informer over real HTTP. Its back-off and watchdog run on a virtual clock that moves only when a test says so;
- * the transport's deadlines on the real one.
+ * Creates an informer over real HTTP. Its back-off and watchdog use a virtual clock that only the test advances. The transport's
+ * deadlines use the real clock.
  */
 async function setup(options: Partial<InformerOptions<ConfigMap, never>> = {}) {
   const server = await new RoughServer().start();
@@ -82,7 +82,7 @@ async function setup(options: Partial<InformerOptions<ConfigMap, never>> = {}) {
       await informer.whenSynced();
       await eventually("the watch is open", () => server.openWatches === 1);
     },
-    /** Ends the pause after a failure, if there is one; the watchdog of a watch under way is left alone. */
+    /** Ends the back-off after a failure, if there is one. Does not affect the watchdog of an open watch. */
     endPause() {
       if ((clock.nextDue() ?? Number.POSITIVE_INFINITY) - clock.now() <= 45_000) clock.runNext();
     },
@@ -101,7 +101,7 @@ async function setup(options: Partial<InformerOptions<ConfigMap, never>> = {}) {
 
 type Setup = Awaited<ReturnType<typeof setup>>;
 
-/** The cache equals the server, by name and version. */
+/** Asserts that the cache matches the server, by name and version. */
 async function expectEqual({ informer, maps }: Setup): Promise<void> {
   const versions = (objects: Iterable<ConfigMap>) =>
     [...objects].map((object) => `${keyOf(object)} ${object.metadata.resourceVersion}`).sort();
@@ -126,7 +126,7 @@ test("lists, then follows changes, without managedFields", async () => {
   expect(value("a")).toBe("2");
 });
 
-test("pages of 500, and half of that after a page above 4 MiB", async () => {
+test("pages have 500 objects, and half as many after a page above 4 MiB", async () => {
   const context = await setup();
   for (let i = 0; i < 1200; i++) {
     await context.api.handle({
@@ -208,7 +208,7 @@ test.each(Object.entries(losses))("%s: lists again, and the cache keeps its cont
     await held;
     await serve();
   });
-  // The events of these are lost to the watch.
+  // The watch misses the events for these changes.
   server.silenceWatches();
   await write("a", "2");
   await maps.delete({ namespace: "ns", name: "b" });
@@ -227,7 +227,7 @@ test.each(Object.entries(losses))("%s: lists again, and the cache keeps its cont
 test.each([
   ["list", isList],
   ["watch", isWatch],
-] as const)("a %s that fails again and again is tried with growing, spread pauses", async (_, matches) => {
+] as const)("a %s that keeps failing is retried with a growing, jittered back-off", async (_, matches) => {
   const context = await setup();
   const { server, clock, informer, stop, meanwhile, endPause } = context;
   const healthy = server.always(matches, ({ response }) => sendStatus(response, 500, "InternalError"));
@@ -267,7 +267,7 @@ test("a 429 with Retry-After is honoured", async () => {
   expect(server.count("list")).toBe(2);
 });
 
-test("a server that ends every watch at once is not asked in a hot loop", async () => {
+test("a server that ends every watch immediately is not retried in a hot loop", async () => {
   const context = await setup();
   const { server, clock, informer, stop, endPause } = context;
   server.always(isWatch, ({ response }) => {
@@ -280,12 +280,12 @@ test("a server that ends every watch at once is not asked in a hot loop", async 
     endPause();
     return server.count("watch") >= 10;
   });
-  // 0.2 + 0.4 + ... + 25.6 seconds, at least half of it.
+  // At least half of 0.2 + 0.4 + ... + 25.6 seconds.
   expect(clock.monotonic() - begun).toBeGreaterThan(50_000);
   expect(server.count("list")).toBe(1);
 });
 
-test("a connection that goes silent is noticed, and what was missed arrives", async () => {
+test("a silent connection is detected, and the missed changes arrive", async () => {
   const context = await setup({ idleMs: 60_000 });
   const { maps, server, informer, clock, meanwhile } = context;
   await context.start();
@@ -298,7 +298,7 @@ test("a connection that goes silent is noticed, and what was missed arrives", as
   await eventually("the silent connection is closed", () => server.openWatches === 1);
 });
 
-test("bookmarks alone keep an idle watch alive and move its version, without a word to listeners", async () => {
+test("bookmarks keep an idle watch alive and advance its version, without notifying listeners", async () => {
   const context = await setup({ idleMs: 60_000 });
   const { api, server, informer, clock, changes, meanwhile } = context;
   await context.start();
@@ -342,7 +342,7 @@ test("changes during a slow list are not lost", async () => {
   expect(context.value("m0")).toBe("changed");
 });
 
-test("a snapshot that expires between pages is read again, the third time in one piece", async () => {
+test("a snapshot that expires between pages is reread, the third time without paging", async () => {
   const context = await setup();
   const { api, server } = context;
   for (let i = 0; i < 600; i++) {
@@ -365,7 +365,7 @@ test("a snapshot that expires between pages is read again, the third time in one
 test.each([
   ["events of the resumed watch", false],
   ["a new list", true],
-])("deleted and made again while disconnected: a removal and an addition by %s", async (_, relist) => {
+])("an object recreated while disconnected is a removal and an addition by %s", async (_, relist) => {
   const context = await setup();
   const { api, maps, server, informer, meanwhile } = context;
   await maps.create(map("a", "old"));
@@ -381,7 +381,7 @@ test.each([
   expect(seen).toEqual(["uid-1 > -", "- > uid-2"]);
 });
 
-test("selectors go to the server; an object that stops matching is reported as removed", async () => {
+test("selectors are sent to the server, and an object that stops matching is reported as removed", async () => {
   const context = await setup({ namespace: "ns", labelSelector: "app=x", fieldSelector: "data.value=1" });
   const { maps, changes, informer, server } = context;
   await maps.create(map("a", "1", { app: "x" }));
@@ -466,7 +466,7 @@ const moments: Record<string, (context: Setup) => Promise<void>> = {
   },
 };
 
-test.each(Object.entries(moments))("stopped %s: nothing stays open and nothing is told any more", async (_, reach) => {
+test.each(Object.entries(moments))("stopped %s: nothing stays open and no listener is called", async (_, reach) => {
   const context = await setup();
   const { server, informer, stop, clock, api, changes } = context;
   await reach(context);
@@ -482,7 +482,7 @@ test.each(Object.entries(moments))("stopped %s: nothing stays open and nothing i
   expect(changes).toHaveLength(before);
 });
 
-test("starting twice is refused", async () => {
+test("starting twice is rejected", async () => {
   const { informer, stop } = await setup();
   informer.start(stop.signal);
   expect(() => informer.start(stop.signal)).toThrow("has already been started");
@@ -502,7 +502,7 @@ test.each([
   expect(informer.stats()).toMatchObject({ lists: 1, watches: 1, failures: 0 });
 });
 
-test("10,000 objects are listed page by page, and the event loop has its turn after each", async () => {
+test("10,000 objects are listed page by page, yielding to the event loop after each page", async () => {
   const padding = "x".repeat(2300);
   const item = (i: number) => ({
     ...map(`m${i}`, padding),
@@ -556,7 +556,7 @@ test("10,000 objects are listed page by page, and the event loop has its turn af
   expect(most).toBeLessThanOrEqual(500);
 });
 
-test("a server that ignores the limit does not occupy the loop with storing: 10,000 objects in slices", async () => {
+test("10,000 objects from a server that ignores the limit are stored in slices", async () => {
   const context = await setup();
   const { api, server, informer, stop, clock } = context;
   for (let i = 0; i < 1600; i++) {
@@ -576,7 +576,7 @@ test("a server that ignores the limit does not occupy the loop with storing: 10,
   expect([...sizes]).toEqual([0, 500, 1000, 1500, 1600]);
 });
 
-test("1,000 updates of one object come down to a few passes", async () => {
+test("1,000 updates of one object coalesce into a few passes", async () => {
   const context = await setup();
   const { api, maps, informer } = context;
   await maps.create(map("a", "0"));
@@ -591,7 +591,7 @@ test("1,000 updates of one object come down to a few passes", async () => {
     workers: 4,
     async reconcile(key) {
       passes++;
-      // One call of the API, as a pass does.
+      // One API call, as a pass would make.
       await maps.get({ namespace: "ns", name: "a" });
       last = informer.get(key)?.data?.value;
       return done;
@@ -614,7 +614,7 @@ test("1,000 updates of one object come down to a few passes", async () => {
   await controller.stop();
 });
 
-test("several informers that were refused together come back spread", async () => {
+test("informers that were rejected together retry at different times", async () => {
   const context = await setup();
   const { server, client, clock, stop } = context;
   server.always(isList, ({ response }) => sendStatus(response, 429, "TooManyRequests", { "retry-after": "60" }));

@@ -4,11 +4,11 @@ import { type Clock, type Logger, type Random, sleep } from "#kube/ports.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { isGone, StatusError, TransportError } from "#kube/transport.ts";
 
-/** Where a reflector puts what it sees; {@link Cache} is one. */
+/** The store that a reflector writes to. {@link Cache} implements it. */
 export interface ReflectorStore<T extends KubeObject> {
-  /** A list begins; what is returned comes back in {@link listed}. */
+  /** Called when a list begins. The result is passed back to {@link listed}. */
   beginList(): number;
-  /** An object of a list. */
+  /** Stores an object from a list. */
   upsertListed(object: T): void;
   /** The list is complete, so objects with other keys no longer exist. */
   listed(keys: ReadonlySet<string>, begun: number): void;
@@ -27,8 +27,8 @@ export interface ReflectorOptions<T extends KubeObject> {
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
   /**
-   * A watch without any event or bookmark for this long is taken for dead and opened again; default 150,000. The API
-   * server sends a bookmark about every minute.
+   * A watch without any event or bookmark for this long is considered dead and is reopened. Defaults to 150,000. The API server
+   * sends a bookmark about every minute.
    */
   readonly idleMs?: number | undefined;
 }
@@ -40,26 +40,26 @@ export interface ReflectorStats {
   readonly failures: number;
   readonly events: number;
   readonly bookmarks: number;
-  /** Whether a watch is open now: what the store holds is at most a moment old. */
+  /** Whether a watch is open, which means that the store is nearly current. */
   readonly watching: boolean;
 }
 
 const PAGE_SIZE = 500;
 const SMALLEST_PAGE = 20;
-/** Parsing a page blocks the event loop for about 10 ms per MiB; a larger page halves the next ones. */
+/** Parsing a page blocks the event loop for about 10 ms per MiB. After a page larger than this, the page size is halved. */
 const LARGE_PAGE_BYTES = 4 * 1024 * 1024;
 const BASE_DELAY_MS = 200;
 const MAX_DELAY_MS = 30_000;
 /** A watch that lasted this long was healthy, even if nothing happened on it. */
 const HEALTHY_MS = 10_000;
 
-/** The store is behind the server's memory (410), or the server does not know our version (restored backup). */
+/** The store's version is too old for the server (410), or unknown to it, as after restoring a backup. */
 class VersionLost extends Error {}
 
 /**
- * Keeps a store equal to a selection of objects: list, then watch from the version of the list, for ever. After a
- * broken watch it resumes from the last version seen; only when that is lost it lists again, and the store keeps its
- * contents meanwhile.
+ * Keeps a store in sync with a selection of objects. It lists them, and then watches indefinitely from the list's version. After
+ * a broken watch, it resumes from the last observed version. It relists only if that version is lost, and the store keeps its
+ * contents in the meantime.
  */
 export class Reflector<T extends KubeObject> {
   readonly #options: ReflectorOptions<T>;
@@ -105,7 +105,7 @@ export class Reflector<T extends KubeObject> {
     let delayMs = backoff(this.#failures, BASE_DELAY_MS, MAX_DELAY_MS, random);
     if (error instanceof VersionLost) {
       this.#version = undefined;
-      // The first new list is free; a server that loses versions all the time gets the back-off.
+      // The first relist is immediate. A server that keeps losing versions gets the back-off.
       if (this.#failures === 1) delayMs = 0;
     }
     const retryAfterMs = error instanceof StatusError ? error.retryAfterMs : undefined;
@@ -117,11 +117,11 @@ export class Reflector<T extends KubeObject> {
     if (delayMs > 0) await sleep(clock, delayMs, signal);
   }
 
-  /** Reads all pages into the store; returns the version to watch from. */
+  /** Reads all pages into the store, and returns the version to watch from. */
   async #list(signal: AbortSignal): Promise<string> {
     for (let expired = 0; ; expired++) {
       try {
-        // A snapshot that expires twice while we page through it is read in one piece.
+        // If a snapshot expires twice during paging, list without paging.
         return await this.#listOnce(signal, expired < 2);
       } catch (error) {
         if (!isGone(error) || expired === 2) throw error;
@@ -165,7 +165,7 @@ export class Reflector<T extends KubeObject> {
     }
   }
 
-  /** Watches until the server ends the watch in good order; throws when anything else happens. */
+  /** Watches until the server ends the watch normally. Throws in any other case. */
   async #watch(from: string, signal: AbortSignal): Promise<void> {
     const { client, clock, random, namespace, labelSelector, fieldSelector } = this.#options;
     const idleMs = this.#options.idleMs ?? 150_000;
@@ -193,7 +193,7 @@ export class Reflector<T extends KubeObject> {
         labelSelector,
         fieldSelector,
         resourceVersion: from,
-        // Spread, so that the watches of many clients do not end together.
+        // Add jitter, so that the watches of many clients do not end together.
         timeoutSeconds: Math.round(300 + 300 * random.next()),
         signal: own.signal,
       });
@@ -215,7 +215,7 @@ export class Reflector<T extends KubeObject> {
       this.#stats.watching = false;
       cancelIdle();
       signal.removeEventListener("abort", stop);
-      // What was achieved counts, also when it ended badly: the back-off starts anew.
+      // Progress resets the back-off, even if the watch ended with an error.
       if (this.#version !== from || clock.monotonic() - begun >= HEALTHY_MS) this.#failures = 0;
     }
   }
@@ -259,7 +259,7 @@ export class Reflector<T extends KubeObject> {
   }
 }
 
-/** Too old (410), or never seen by the server, as after its data was restored from a backup. */
+/** Whether the version is too old (410) or unknown to the server, as after its data was restored from a backup. */
 function versionIsLost({ code, status }: StatusError): boolean {
   return code === 410 || (status.details?.causes ?? []).some((cause) => cause.reason === "ResourceVersionTooLarge");
 }

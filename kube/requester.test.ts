@@ -19,6 +19,6 @@ test.each([
   ["a number among groups", { username: "ann", groups: ["a", 1] }],
   ["a list for extra", { username: "ann", extra: [] }],
   ["a text in extra", { username: "ann", extra: { k: "v" } }],
-])("%s is nobody", (_, userInfo) => {
+])("%s has no identity", (_, userInfo) => {
   expect(readRequester(userInfo)).toBeUndefined();
 });

@@ -1,4 +1,4 @@
-/** Who sends a request, as the API server has authenticated it (authentication.k8s.io/v1 UserInfo). */
+/** The sender of a request, as authenticated by the API server (authentication.k8s.io/v1 UserInfo). */
 export interface Requester {
   readonly username: string;
   readonly uid?: string;

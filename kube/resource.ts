@@ -87,13 +87,13 @@ export interface ResourceClient<T extends KubeObject> {
   ): Promise<void>;
 }
 
-/** All kinds over one transport. */
+/** A client for all kinds over one transport. */
 export interface Client {
   readonly transport: Transport;
   of<T extends KubeObject>(resource: ResourceType<T>): ResourceClient<T>;
 }
 
-/** `/api/v1/...` or `/apis/GROUP/VERSION/...` of a collection or, with a name, of an object. */
+/** Returns the path of a collection or, given a name, of an object: `/api/v1/...` or `/apis/GROUP/VERSION/...`. */
 export function pathOf(
   resource: Pick<ResourceType<KubeObject>, "group" | "version" | "plural" | "namespaced">,
   ref: { namespace?: string | undefined; name?: string | undefined; subresource?: string | undefined } = {},

@@ -2,5 +2,5 @@ import type { Logger } from "#kube/ports.ts";
 
 const nothing = (): void => {};
 
-/** Drops everything: for tests and for callers that have no use for logs. */
+/** A logger that discards everything, for tests and for callers that need no logs. */
 export const silentLogger: Logger = { debug: nothing, info: nothing, warn: nothing, error: nothing };

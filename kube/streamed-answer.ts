@@ -1,17 +1,17 @@
-/** Adapter: an answer that is read as it comes, without the stream that `request` of undici would make for it. */
+/** An adapter that reads a response as it arrives, without the stream that undici's `request` would create. */
 import type { Dispatcher } from "undici";
 import { abortableCall } from "#kube/abortable-call.ts";
 import { Pieces, type PiecesOptions } from "#kube/pieces.ts";
 
 export interface StreamedAnswer extends Pick<Dispatcher.ResponseData, "statusCode" | "headers"> {
-  /** To be read once. Who leaves it early closes the connection. */
+  /** Readable once. Stopping early closes the connection. */
   readonly body: AsyncIterable<Buffer>;
 }
 
 /**
- * Resolves with the headers.
+ * Resolves when the headers arrive.
  *
- * @throws the reason of the signal or the error of the connection; after the headers the body throws them
+ * @throws the signal's reason or the connection's error. After the headers, reading the body throws them instead.
  */
 export function streamedAnswer(
   dispatcher: Dispatcher,

@@ -1,4 +1,7 @@
-/** Real time. Apart from `system.ts`, so that a small process (the executor) has it without the logger's library. */
+/**
+ * The real clock. It is separate from `system.ts`, so that a small process (the executor) can use it without the logging
+ * library.
+ */
 import type { Clock } from "#kube/ports.ts";
 
 /** A longer `setTimeout` overflows 32 bits and fires at once. */

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
-test("the logger writes JSON lines to stderr, with errors and their causes, and keeps to its level", async () => {
+test("the logger writes JSON lines to stderr, includes errors and causes, and respects its level", async () => {
   const program = `
     import { createLogger } from "#kube/system.ts";
     const logger = createLogger("scheduler", "info");

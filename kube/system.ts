@@ -1,4 +1,4 @@
-/** The real world behind the ports. Only adapters and process entries import this file. */
+/** The real implementations of the ports. Only adapters and process entry points import this file. */
 import { pino } from "pino";
 import type { Logger } from "#kube/ports.ts";
 
@@ -12,7 +12,7 @@ export type LogLevel = "debug" | "info" | "warn" | "error" | "silent";
  */
 export function createLogger(component: string, level: LogLevel = "info", fd = 2): Logger {
   const destination = pino.destination({ fd, sync: true });
-  // A disk that is full loses lines of a log, and not the program.
+  // A full disk should lose log lines, not crash the program.
   destination.on("error", () => {});
   const sink = pino(
     {

@@ -1,6 +1,6 @@
 import type { ApiStatus } from "#api/meta.ts";
 
-/** How bodies of a patch are read (RFC 7386, RFC 6902, Kubernetes strategic merge). */
+/** How the body of a patch is interpreted (RFC 7386, RFC 6902, Kubernetes strategic merge). */
 export type PatchType =
   | "application/merge-patch+json"
   | "application/json-patch+json"
@@ -8,16 +8,16 @@ export type PatchType =
 
 export interface ApiRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
-  /** Path of the API, e.g. `/apis/kruntimes.io/v1alpha1/namespaces/default/runs/a/status`; no query. */
+  /** The API path without a query, e.g. `/apis/kruntimes.io/v1alpha1/namespaces/default/runs/a/status`. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string | undefined>>;
   readonly body?: unknown;
-  /** Default `application/json`; a {@link PatchType} for PATCH. */
+  /** Defaults to `application/json`. Use a {@link PatchType} for PATCH. */
   readonly contentType?: string;
-  /** Accept header; default `application/json`. */
+  /** The Accept header. Defaults to `application/json`. */
   readonly accept?: string;
   readonly signal?: AbortSignal;
-  /** Deadline of the whole call in milliseconds; default 30,000; not applied to streams once they are open. */
+  /** The timeout of the whole call, in milliseconds. Defaults to 30,000. It does not apply to a stream once it is open. */
   readonly timeoutMs?: number;
   /** For a stream: how long to buffer high-volume data, in milliseconds. Small amounts are never delayed. Default: no buffering. */
   readonly gatherMs?: number;
@@ -31,12 +31,12 @@ export interface ApiRequest {
  * connection.
  */
 export interface Transport {
-  /** Sends one request and returns the parsed body of its 2xx answer. */
+  /** Sends one request and returns the parsed body of its 2xx response. */
   request<T = unknown>(request: ApiRequest): Promise<T>;
   /**
-   * Opens a streaming answer (watch, follow) and yields its parsed JSON lines. Resolves when the headers were
-   * received; the iterator ends when the server closes and throws {@link TransportError} when the line breaks.
-   * `return()` on the iterator, or the signal, closes the connection.
+   * Opens a streaming response (watch, follow) and yields its parsed JSON lines. Resolves when the headers arrive. The iterator
+   * ends when the server closes the stream, and throws {@link TransportError} if the connection breaks. Calling `return()` on
+   * the iterator or aborting the signal closes the connection.
    */
   stream<T = unknown>(request: ApiRequest): Promise<AsyncIterable<T>>;
   /** Streams the raw bytes of a response that is not JSON, such as a container log. Not available in process. */
@@ -47,7 +47,7 @@ export interface Transport {
 }
 
 export interface SocketRequest extends Pick<ApiRequest, "path" | "query" | "signal" | "timeoutMs"> {
-  /** Subprotocols, the best first. */
+  /** The subprotocols, in order of preference. */
   readonly protocols: readonly string[];
 }
 
@@ -62,7 +62,7 @@ export interface MessageSocket {
    * breaks.
    */
   messages(): AsyncIterable<Buffer>;
-  /** @param code as of RFC 6455; default a normal end */
+  /** @param code an RFC 6455 close code. Defaults to a normal closure. */
   close(code?: number, reason?: string): void;
 }
 
@@ -107,7 +107,7 @@ export class TransportError extends Error {
 
 /** The peer closed a WebSocket abnormally. */
 export class SocketClosedError extends TransportError {
-  /** As of RFC 6455; 4000 and more are the application's. */
+  /** The RFC 6455 close code. Codes of 4000 and above are defined by the application. */
   readonly code: number;
   readonly reason: string;
 
@@ -133,10 +133,10 @@ export const isAlreadyExists = (error: unknown): error is StatusError =>
 export const isForbidden = (error: unknown): error is StatusError => hasCode(error, 403);
 /** Whether a ResourceQuota is exhausted. Only the message distinguishes this error from other 403 errors. */
 export const isOverQuota = (error: unknown): boolean => isForbidden(error) && error.message.includes("exceeded quota");
-/** The watch cannot be resumed from this version: list again. */
+/** Whether an error reports that a watch cannot resume from its version, so that you must list again. */
 export const isGone = (error: unknown): error is StatusError => hasCode(error, 410);
 
-/** A Status for a failure, in the shape of the API server's own. */
+/** Builds a failure Status in the same shape as the API server's. */
 export function failure(code: number, reason: string, message: string, details?: ApiStatus["details"]): ApiStatus {
   return {
     apiVersion: "v1",
@@ -153,7 +153,7 @@ export function failure(code: number, reason: string, message: string, details?:
 export interface TlsMaterial {
   /** The CA certificates to trust, in PEM format. Default: the CAs that Node.js trusts. */
   readonly ca?: string | undefined;
-  /** PEM of our certificate and its key. */
+  /** The client certificate and its key, in PEM format. */
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
   /** Name to verify instead of the host of the URL. */

@@ -6,7 +6,7 @@ import { systemClock, systemRandom } from "#kube/system.ts";
 import { seededRandom } from "#kube/testing/seeded-random.ts";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 
-test("timers fire in order of their time, then of their creation, and see their own time", () => {
+test("timers fire in order of due time, then of creation, and see their own due time", () => {
   const clock = new VirtualClock(1000);
   const fired: string[] = [];
   const note = (name: string) => () => fired.push(`${name} ${clock.now()}`);
@@ -24,7 +24,7 @@ test("timers fire in order of their time, then of their creation, and see their 
   expect(clock.runNext()).toBe(false);
 });
 
-test("cancelled timers do not pile up, and those that wait keep their order", () => {
+test("cancelled timers do not pile up, and pending timers keep their order", () => {
   const clock = new VirtualClock();
   const fired: number[] = [];
   for (let i = 0; i < 20_000; i++) {
@@ -96,7 +96,7 @@ test("sleep ends with its signal and leaves no timer", async () => {
   await sleep(clock, 1000, stop.signal);
 });
 
-test("the heap gives elements in order, also after some were dropped", () => {
+test("the heap returns elements in order, even after some were dropped", () => {
   fc.assert(
     fc.property(fc.array(fc.integer()), (numbers) => {
       const heap = new Heap<number>((a, b) => a < b);
@@ -109,7 +109,7 @@ test("the heap gives elements in order, also after some were dropped", () => {
   );
 });
 
-test("the same seed gives the same numbers, another seed others, all in [0, 1)", () => {
+test("the same seed gives the same numbers and another seed gives different ones, all in [0, 1)", () => {
   const take = (seed: number) => {
     const random = seededRandom(seed);
     return [...Array.from({ length: 1000 }, () => random.next()), random.uuid()];
@@ -133,7 +133,7 @@ test.each([
   expect(new Set(uuids).size).toBe(100);
 });
 
-test("a system timer of 30 days does not fire at once, and a cancelled one never", async () => {
+test("a system timer of 30 days does not fire immediately, and a cancelled timer never fires", async () => {
   const fired: string[] = [];
   const cancelLong = systemClock.after(30 * 24 * 3_600_000, () => fired.push("long"));
   const cancelShort = systemClock.after(1, () => fired.push("cancelled"));

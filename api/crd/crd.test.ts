@@ -10,7 +10,7 @@ import { schemaViolations, walk } from "./testing/schema-violations.ts";
 const every = Object.entries(kinds).map(([kind, entry]) => [kind as Kind, entry] as const);
 const schemaOf = (kind: Kind) => customResourceDefinition(kinds[kind]).spec.versions[0].schema.openAPIV3Schema;
 
-test.each(every)("the schema of %s is structural, bounded, and described to the last field", (kind) => {
+test.each(every)("the schema of %s is structural and bounded, and describes every field", (kind) => {
   const schema = schemaOf(kind);
   const { spec = {}, status = {} } = schema.properties ?? {};
   expect(schemaViolations(spec)).toEqual([]);
@@ -19,7 +19,7 @@ test.each(every)("the schema of %s is structural, bounded, and described to the 
   expect(walk(schema).length).toBeGreaterThan(15);
 });
 
-test.each(every)("every CEL rule of %s keeps to cheap operations and to fields that the server can see", (kind) => {
+test.each(every)("every CEL rule of %s uses only cheap operations and fields that the server can see", (kind) => {
   for (const { node, path } of walk(schemaOf(kind))) {
     for (const { rule, message, fieldPath } of node["x-kubernetes-validations"] ?? []) {
       const { chains, faults } = parseRule(rule);
@@ -32,14 +32,14 @@ test.each(every)("every CEL rule of %s keeps to cheap operations and to fields t
   }
 });
 
-/** The first member of a chain that CEL could not read: not described, or without a type. */
+/** Returns the first member of a chain that CEL cannot read because it is undeclared or has no type. */
 function unseen(root: Structural, members: readonly string[]): string | undefined {
   let node: Structural = root;
   for (const member of members) {
     const next = node.properties?.[member];
     if (next === undefined) return member;
     if (next.type === undefined && next["x-kubernetes-int-or-string"] !== true) return `${member} has no type`;
-    // The server leaves out maps and lists of values without a type as well.
+    // The server also omits maps and lists of untyped values.
     const inner = next.additionalProperties ?? next.items;
     if (inner !== undefined && inner.type === undefined && !inner["x-kubernetes-int-or-string"])
       return `${member} is untyped inside`;
@@ -57,11 +57,11 @@ test.each([
   ["string(self.a) == ''", "name string"],
   ["now == self.a", "name now"],
   ['self.a == "x"', 'cannot read ""x""'],
-])("a rule with more than that is seen: %s", (rule, violation) => {
+])("a rule that uses other operations is detected: %s", (rule, violation) => {
   expect(parseRule(rule).faults).toContain(violation);
 });
 
-test("the form of the transition rules is allowed", () => {
+test("the syntax of the transition rules is allowed", () => {
   const rule =
     "!oldSelf.hasValue() ? self.phase == 'Pending' : self.phase in {'Pending': ['Pending', 'Bound']}[oldSelf.value().phase] || " +
     "(oldSelf.value().phase in {'Failed': ['Pending']} && self.attempt == oldSelf.value().attempt + 1)";
@@ -79,7 +79,7 @@ test("the form of the transition rules is allowed", () => {
   });
 });
 
-test("violations of a schema are found", () => {
+test("schema violations are detected", () => {
   const described = (node: Structural): Structural => ({ description: "x", ...node });
   const cases: Record<string, Structural> = {
     "no type": {},
@@ -116,14 +116,14 @@ test("a schema keyword that CRDs do not support is rejected with its path", () =
   expect(() => structural(schema)).toThrow("$.list[].id: a structural schema must not contain contentEncoding");
 });
 
-test("nothing of TypeBox is left, and the order is that of the source", () => {
+test("TypeBox metadata is removed and the source order is preserved", () => {
   const schema = Type.Object({ b: Type.Optional(Type.Integer({ minimum: 1 })), a: Type.String({ maxLength: 3 }) });
   expect(JSON.stringify(structural(schema))).toBe(
     '{"type":"object","required":["a"],"properties":{"b":{"type":"integer","minimum":1},"a":{"type":"string","maxLength":3}}}',
   );
 });
 
-test("the definition of Run", () => {
+test("generates the CRD for Run", () => {
   const { metadata, spec } = customResourceDefinition(kinds.Run);
   const [version] = spec.versions;
   expect(metadata.name).toBe("runs.kruntimes.io");
@@ -174,7 +174,7 @@ test("only a Runtime can be scaled", () => {
   expect(scaled.map(([kind]) => kind)).toEqual(["Runtime"]);
 });
 
-test("a transition rule joins the rules of the status", () => {
+test("a transition rule is added to the status rules", () => {
   const rule: CelRule = { rule: "self.phase == 'Pending'", message: "no", optionalOldSelf: true };
   const [version] = customResourceDefinition(kinds.PersistentWorkspace, rule).spec.versions;
   const { status } = version.schema.openAPIV3Schema.properties ?? {};

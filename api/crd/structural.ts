@@ -29,7 +29,7 @@ export interface Structural {
   "x-kubernetes-validations"?: readonly CelRule[];
 }
 
-/** Keywords that are copied as they are, in the order in which a reader wants them. */
+/** Keywords that are copied unchanged, in the order that is easiest to read. */
 const before = [
   "description",
   "type",
@@ -59,9 +59,10 @@ const nested = ["properties", "additionalProperties", "items"] as const;
 const known: ReadonlySet<string> = new Set([...before, ...nested]);
 
 /**
- * The structural schema of a TypeBox type. Members keep their order, keywords get a fixed one, so the text is stable.
+ * Converts a TypeBox type to a structural schema. Properties keep their order and keywords get a fixed order, so the output is
+ * stable.
  *
- * @throws Error when the type uses a keyword that a structural schema has not; the message has the path of the node.
+ * @throws Error if the type uses a keyword that structural schemas do not support. The message includes the path of the node.
  */
 export function structural(schema: TSchema, path = "$"): Structural {
   const foreign = Object.keys(schema).filter((keyword) => !known.has(keyword));

@@ -1,7 +1,7 @@
 import { type Static, Type } from "@sinclair/typebox";
 import { AnyValue, AtomicList, Duration, Enum, MapOf, WorkingPath } from "../schema.ts";
 
-/** Ids of jobs and names of steps. */
+/** The pattern for job IDs and step names. */
 export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
 
 /** An unsupported GitHub Actions key. It is declared so that it survives pruning and admission can reject it. */

@@ -13,7 +13,7 @@ import {
   Quantity,
 } from "../schema.ts";
 
-/** The volume sources of core/v1 that a workspace may use; their bodies belong to Kubernetes. */
+/** The core/v1 volume sources that a workspace may use. Kubernetes defines their contents. */
 export const workspaceVolumeSources = [
   "emptyDir",
   "persistentVolumeClaim",

@@ -1,6 +1,6 @@
 import type { Kind } from "../crd/kinds.ts";
 
-/** A field, or a value of a field, that no code honours. */
+/** A field, or a value of a field, that kruntimes does not implement. */
 export interface Unsupported {
   readonly kind: Kind;
   /** The path of the field. `*` matches every entry of a map and every item of a list. */
@@ -13,8 +13,8 @@ export interface Unsupported {
   readonly advice: string;
 }
 
-/** A field that will be honoured one day. */
+/** The message for a field that will be supported in the future. */
 export const notYet = "not supported yet";
 
-/** A field that belongs to something else. */
+/** The message for a field that belongs to another system. */
 export const never = "not supported";

@@ -9,7 +9,7 @@ const entries = (kind: Kind, prefix: string, message: string, advice: Advice): U
 
 const permissions = "Remove it. Runs do not get a token, so there are no permissions to configure.";
 
-/** Keys of GitHub Actions that have another form here. */
+/** GitHub Actions keys that have a different form in kruntimes. */
 const jobForeign: Advice = {
   snapshot: "Build a custom image and use it in the template of a Runtime.",
   permissions,

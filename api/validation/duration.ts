@@ -2,15 +2,15 @@ import { formatDuration, maxDurationMs, parseDuration } from "../duration.ts";
 import type { FieldError } from "../field-error.ts";
 import { invalid } from "./rule.ts";
 
-/** Bounds of a duration in milliseconds, both included. */
+/** The inclusive bounds of a duration, in milliseconds. */
 export interface DurationBounds {
-  /** Default 1 ms: a limit of no time at all is a mistake. */
+  /** Defaults to 1 ms, because a zero time limit is a mistake. */
   readonly minMs?: number;
-  /** Default one year. */
+  /** Defaults to one year. */
   readonly maxMs?: number;
 }
 
-/** Checks a duration of a spec; an absent one is fine. */
+/** Checks a duration in a spec. A missing duration is valid. */
 export function checkDuration(
   path: string,
   text: string | undefined,

@@ -20,7 +20,7 @@ const manifests = readdirSync(examples, { recursive: true, encoding: "utf8" })
 
 const ajv = new Ajv({ strict: false, formats: { int32: true, int64: true, "date-time": true } });
 
-/** The schema as a client sees it that sends `fieldValidation=Strict`: a field that is not described is an error. */
+/** Returns the schema as it applies with `fieldValidation=Strict`, where an undeclared field is an error. */
 function strict(node: Structural): object {
   const members = Object.entries(node.properties ?? {}).map(([name, member]) => [name, strict(member)] as const);
   const closed = node.properties !== undefined && !node["x-kubernetes-preserve-unknown-fields"];
@@ -53,7 +53,7 @@ test.each(manifests)("%s would be accepted", (_, object) => {
   expect(validateCreate(kind, object)).toEqual([]);
 });
 
-test("the data-sharing example is that of the specification", () => {
+test("the data-sharing example matches the specification", () => {
   const workflow = manifests.find(([name]) => name === "data-sharing/workflow.yaml document 1")?.[1];
   expect(workflow).toEqual({
     apiVersion: "kruntimes.io/v1alpha1",
@@ -97,7 +97,7 @@ const wrong: Record<string, { spec: object; at: string }> = {
   "nothing required": { spec: {}, at: "" },
 };
 
-test.each(Object.entries(wrong))("a strict client learns of %s", (_, { spec, at }) => {
+test.each(Object.entries(wrong))("a strict client gets an error for %s", (_, { spec, at }) => {
   const validate = validatorOf("Run");
   expect(validate(spec)).toBe(false);
   expect(validate.errors?.[0]?.instancePath).toBe(at);

@@ -5,8 +5,8 @@ import { objectOf } from "./pod-template.ts";
 import { forbidden } from "./rule.ts";
 
 /**
- * Fields of the spec that never change and that the rules in the CRDs do not compare to the end: there, lists keyed by name are equal
- * in any order, and of free maps only the members are compared that both have.
+ * Immutable spec fields that the CRD rules do not compare completely. Those rules ignore the order of lists that are keyed by
+ * name, and compare only the shared keys of free-form maps.
  */
 const fields: Partial<Record<Kind, readonly string[]>> = {
   WorkflowRun: ["jobs", "inputs"],

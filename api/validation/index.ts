@@ -66,7 +66,7 @@ const rulesOf: Partial<Record<Kind, readonly Rule<never>[]>> = {
   WorkflowRun: workflowRunRules,
 };
 
-/** The schema has been checked before, so an object of a kind has the type of that kind. */
+/** The schema has already been validated, so the object has the type of its kind. */
 const kindErrors = (kind: Kind, object: WithSpec): readonly FieldError[] =>
   rulesOf[kind]?.flatMap((rule) => rule(object as never)) ?? [];
 
@@ -74,7 +74,7 @@ function specErrors(kind: Kind, object: WithSpec): FieldError[] {
   return [...specSize(object), ...kindErrors(kind, object)];
 }
 
-/** Everything that is wrong with a new object; its schema and the CEL rules of its CRD hold already. */
+/** Returns all errors in a new object. The object has already passed its schema and the CEL rules of its CRD. */
 export function validateCreate(kind: Kind, object: KubeObject): FieldError[] {
   if (!hasSpec(object)) return [];
   const deep = specDepth(object);

@@ -3,7 +3,9 @@ import type { FieldError } from "../field-error.ts";
 import type { KubeObject } from "../meta.ts";
 import { invalid, tooLong } from "./rule.ts";
 
-/** Names become names, labels and directories of other things; a name that is still to be generated is checked by the schema. */
+/**
+ * Checks a name, which is reused in other names, labels and directories. The schema checks names that have yet to be generated.
+ */
 export function checkName({ resource, name: bounds }: KindEntry, object: KubeObject): FieldError[] {
   const { name } = object.metadata;
   if (bounds === undefined || name === undefined || name === "") return [];

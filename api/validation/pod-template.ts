@@ -19,17 +19,17 @@ export interface PodTemplate {
   };
 }
 
-/** The object, or an empty one when the value is something else. */
+/** Returns the value if it is an object, and an empty object otherwise. */
 export function objectOf(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value) ? { ...value } : {};
 }
 
-/** The list, or an empty one when the value is something else. */
+/** Returns the value if it is a list, and an empty list otherwise. */
 export function listOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-/** All containers with the paths of their fields. */
+/** Returns all containers with their field paths. */
 export function containersOf(template: PodTemplate): { path: string; container: Readonly<Record<string, unknown>> }[] {
   return (["initContainers", "containers"] as const).flatMap((list) =>
     listOf(template.spec[list]).map((container, index) => ({

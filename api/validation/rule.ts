@@ -3,7 +3,7 @@ import type { FieldError } from "../field-error.ts";
 /** A rule takes one object that matches its schema, and returns the object's errors. It needs no other object. */
 export type Rule<T> = (object: T) => readonly FieldError[];
 
-/** A field whose value cannot be. */
+/** An error for an invalid value. */
 export const invalid = (path: string, message: string, advice: string): FieldError => ({
   path,
   message,
@@ -11,7 +11,7 @@ export const invalid = (path: string, message: string, advice: string): FieldErr
   type: "FieldValueInvalid",
 });
 
-/** A field that may not be set, or not to this value. */
+/** An error for a field that must not be set, or must not have this value. */
 export const forbidden = (path: string, message: string, advice: string): FieldError => ({
   path,
   message,
@@ -19,7 +19,7 @@ export const forbidden = (path: string, message: string, advice: string): FieldE
   type: "FieldValueForbidden",
 });
 
-/** A field that must be there. */
+/** An error for a missing field. */
 export const required = (path: string, message: string, advice: string): FieldError => ({
   path,
   message,
@@ -35,7 +35,7 @@ export const duplicate = (path: string, message: string, advice: string): FieldE
   type: "FieldValueDuplicate",
 });
 
-/** A value beyond a limit. */
+/** An error for a value that exceeds a limit. */
 export const tooLong = (path: string, message: string, advice: string): FieldError => ({
   path,
   message,

@@ -3,10 +3,10 @@ import { wholeNumber } from "../quantity.ts";
 import { checkDuration } from "./duration.ts";
 import { invalid, type Rule } from "./rule.ts";
 
-/** Longer work belongs into a task, which survives a lost connection. */
+/** Longer work belongs in a task, which survives a lost connection. */
 const maxCallMs = 3_600_000;
 
-/** Module and function; folders before the module. Never the beginning of an option. */
+/** Matches a module and a function, optionally preceded by directories. It must not look like a command-line option. */
 const handlerForm = /^(?!-)[^\s.][^\s]*\.[\p{L}_$][\p{L}\p{N}_$]*$/u;
 
 export const runFunction: Rule<Run> = ({ spec }) => {

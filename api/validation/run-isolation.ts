@@ -1,7 +1,7 @@
 import type { Run } from "../kinds/run.ts";
 import { forbidden, type Rule } from "./rule.ts";
 
-/** A Run that has a fresh Pod to itself shares nothing with others. */
+/** A Run with a dedicated Pod cannot share anything with other Runs. */
 export const runIsolation: Rule<Run> = ({ spec }) =>
   (["workspace", "affinity"] as const)
     .filter((field) => spec.isolation === "Pod" && spec[field] !== undefined)

@@ -7,7 +7,7 @@ const url = /^(https:\/\/|ssh:\/\/)[^\s/]+\/\S+$|^[A-Za-z0-9._-]+@[A-Za-z0-9.-]+
 
 const overSsh = /^ssh:\/\/|^[^/:]+@[^/:]+:/;
 
-/** What git allows in the name of a ref (git-check-ref-format), and never the beginning of an option. */
+/** Matches the ref names that Git allows (git-check-ref-format), except names that look like a command-line option. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is excluded
 const ref = /^(?!-)(?!.*\.\.)[^\u0000-\u0020\u007f~^:?*[\\]+$/;
 
@@ -40,7 +40,7 @@ export const runSource: Rule<Run> = ({ spec }) => {
 function checkURL(text: string): FieldError[] {
   const path = "spec.source.repoURL";
   const [, scheme, user = ""] = /^([A-Za-z]+):\/\/([^/]*)@/.exec(text) ?? [];
-  // Over https a user alone is a token as often as a name.
+  // In an HTTPS URL, a user name without a password is often a token.
   if (user.includes(":") || scheme?.toLowerCase() === "https") {
     const advice =
       "Anyone who can read the Run would see the credentials. Move them to a Secret, and set credentialsSecretName.";

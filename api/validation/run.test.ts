@@ -38,7 +38,7 @@ const avoid = (labelSelector: Selector): Partial<RunSpec> => ({
 });
 const selector = "spec.affinity.runAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector";
 
-/** Paths that are refused; an empty list means that the Run is fine. */
+/** Each case lists the rejected paths. An empty list means that the Run is valid. */
 const cases: Record<string, { spec: Partial<RunSpec>; refused: string[] }> = {
   "a plain script": { spec: {}, refused: [] },
   "ordinary variables": {
@@ -214,7 +214,7 @@ test.each(Object.entries(cases))("%s", (_, { spec, refused }) => {
   }
 });
 
-test("a Run from before a rule can still be cancelled, and cannot be made worse", () => {
+test("a Run that predates a rule can still be cancelled, but cannot gain new errors", () => {
   const old = run({ env: [{ name: "HOME", value: "/x" }] });
   const cancelled = { ...old, spec: { ...old.spec, termination: { mode: "Immediate" as const } } };
   expect(validateUpdate("Run", old, cancelled)).toEqual([]);

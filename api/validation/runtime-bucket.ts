@@ -8,7 +8,7 @@ const field = "spec.artifactStore.s3";
 /** An S3 key has at most 1,024 bytes, and kruntimes appends up to 334 bytes to the prefix. */
 const maxPrefixBytes = 690;
 
-/** A bucket can be reached as it is written, and its credentials stay with the agent. */
+/** The bucket must be reachable as specified, and only the agent may have its credentials. */
 export const runtimeBucket: Rule<Runtime> = ({ spec }) => {
   const { endpoint, prefix = "", caBundle, credentialsSecretName: secret } = spec.artifactStore?.s3 ?? {};
   const errors: FieldError[] = [];
@@ -46,7 +46,7 @@ export const runtimeBucket: Rule<Runtime> = ({ spec }) => {
   return [...errors, ...shown.map((path) => forbidden(path, message, "Use a separate Secret for your programs."))];
 };
 
-/** The fields of a Pod that name a Secret: variables, `envFrom`, volumes and projections. */
+/** Returns the fields of a Pod that refer to a Secret: variables, `envFrom`, volumes and projections. */
 function usesOf(secret: string, value: unknown, path: string): string[] {
   if (Array.isArray(value)) return value.flatMap((one, index) => usesOf(secret, one, `${path}[${index}]`));
   return Object.entries(objectOf(value)).flatMap(([key, member]) => {

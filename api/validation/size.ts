@@ -2,7 +2,7 @@ import { isDeeper, jsonBytes } from "../json.ts";
 import type { Rule } from "./rule.ts";
 import { tooLong } from "./rule.ts";
 
-/** Largest spec as JSON, in bytes: spec and status together must fit into one object of etcd (1.5 MiB). */
+/** The maximum size of a spec as JSON, in bytes. The spec and the status must fit in one etcd object (1.5 MiB). */
 export const maxSpecBytes = 512 * 1024;
 
 /**

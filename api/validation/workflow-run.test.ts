@@ -8,7 +8,7 @@ const run = (spec: Partial<WorkflowRunSpec> = {}, name = "ci"): WorkflowRun => (
   spec: { jobs: { build: { "runs-on": "bash", steps: [step("a"), step("b")] } }, ...spec },
 });
 
-test("jobs never change, not even the order of their steps", () => {
+test("jobs are immutable, including the order of their steps", () => {
   expect(validateUpdate("WorkflowRun", run(), run({ ttlSecondsAfterFinished: 5 }))).toEqual([]);
   const swapped = run({ jobs: { build: { "runs-on": "bash", steps: [step("b"), step("a")] } } });
   const renamed = run({ jobs: { test: { "runs-on": "bash", steps: [step("a"), step("b")] } } });
@@ -25,7 +25,7 @@ test("jobs never change, not even the order of their steps", () => {
   }
 });
 
-test("inputs never change, not even to others of the same number", () => {
+test("inputs are immutable, even if their number stays the same", () => {
   const withInputs = (inputs: Record<string, unknown>): WorkflowRun => ({
     metadata: { uid: "uid", name: "ci" },
     spec: { workflowRef: { name: "w" }, inputs },
@@ -34,7 +34,7 @@ test("inputs never change, not even to others of the same number", () => {
   expect(errors.map((error) => error.path)).toContain("spec.inputs");
 });
 
-test("its name becomes a label", () => {
+test("the name must be a valid label", () => {
   expect(validateCreate("WorkflowRun", run({}, "a".repeat(63)))).toEqual([]);
   expect(validateCreate("WorkflowRun", run({}, "a".repeat(64))).map((error) => error.path)).toEqual(["metadata.name"]);
   expect(validateCreate("WorkflowRun", { ...run(), metadata: { uid: "uid", name: "", generateName: "ci-" } })).toEqual(
@@ -42,12 +42,12 @@ test("its name becomes a label", () => {
   );
 });
 
-test("its timeout is honoured, so it must be one", () => {
+test("the timeout must be a valid duration", () => {
   expect(validateCreate("WorkflowRun", run({ timeout: "2h" }))).toEqual([]);
   expect(validateCreate("WorkflowRun", run({ timeout: "0s" })).map((error) => error.path)).toEqual(["spec.timeout"]);
 });
 
-test("simple templates and workspaces are fine", () => {
+test("simple templates and workspaces are accepted", () => {
   const steps = [step("a")];
   const of = (spec: object) => ({ metadata: { uid: "uid", name: "a" }, spec });
   expect(validateCreate("Workflow", of({ jobs: { a: { "runs-on": "bash", steps } } }))).toEqual([]);
@@ -56,7 +56,7 @@ test("simple templates and workspaces are fine", () => {
   expect(validateUpdate("PersistentWorkspace", of({ runtime: "bash" }), of({ runtime: "bash", ttl: 1 }))).toEqual([]);
 });
 
-test("parameters of a Retry never change", () => {
+test("the parameters of a Retry are immutable", () => {
   const retry = (nodeFieldSelector: string) => ({
     metadata: { uid: "uid", name: "r" },
     spec: { workflowRef: { name: "ci" }, action: "Retry", retry: { nodeFieldSelector } },

@@ -10,7 +10,7 @@ if (start === undefined) {
 try {
   await start(args);
 } catch (error) {
-  // A wrong command line is told in its own words; anything else is a defect, and its stack helps to find it.
+  // A usage error needs only its message. Any other error is a bug, and its stack helps to find it.
   console.error(error instanceof Error && error.name === "UsageError" ? error.message : error);
   process.exit(1);
 }

@@ -18,7 +18,7 @@ export interface ListedTable {
 }
 
 export interface TableOptions extends Pick<ListOptions, "namespace" | "labelSelector" | "fieldSelector"> {
-  /** With the columns that `-o wide` adds. */
+  /** Whether to include the columns that `-o wide` adds. */
   readonly wide: boolean;
 }
 

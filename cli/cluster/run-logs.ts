@@ -7,7 +7,7 @@ import { logError } from "./log-errors.ts";
 type Batches = AsyncIterable<readonly LogItem[]>;
 
 /**
- * The records of a Run's log, oldest first, in batches.
+ * Reads the records of a Run's log in batches, oldest first.
  *
  * @throws CliError for failures that are specific to logs; other failures are thrown unchanged
  */

@@ -47,7 +47,7 @@ export function rejectUnknownCommands(
   });
 }
 
-/** Reads a duration such as `90s` as milliseconds. */
+/** Parses a duration such as `90s` into milliseconds. */
 export function duration(text: string): number {
   const ms = parseDuration(text);
   if (ms === undefined || ms <= 0 || ms > maxDurationMs) {
@@ -56,7 +56,7 @@ export function duration(text: string): number {
   return ms;
 }
 
-/** Reads a whole number within bounds. */
+/** Parses an integer within the given bounds. */
 export const wholeNumber =
   (least: number, most = Number.MAX_SAFE_INTEGER) =>
   (text: string): number => {

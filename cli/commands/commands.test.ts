@@ -10,7 +10,7 @@ async function krt(argv: readonly string[], invokedAs = "krt") {
   return { code, out: out.text, err: err.text };
 }
 
-/** Every command that does something, by its words. */
+/** Returns every leaf command with the words that invoke it. */
 function leaves(command: Command, words: readonly string[] = []): (readonly string[])[] {
   const below = command.commands.filter((one) => !one.name().startsWith("_"));
   return below.length === 0 ? [words] : below.flatMap((one) => leaves(one, [...words, one.name()]));
@@ -25,7 +25,7 @@ test.each(all)("the help of %s has examples that start with the invoked name", a
   expect(out.split("Examples:")[1]).toMatch(/^ {4}kubectl krt /m);
 });
 
-test("logs takes its API server, and whom it trusts, from the kubeconfig alone: there are no flags for another address", async () => {
+test("logs takes its API server and CAs only from the kubeconfig, with no flags for another address", async () => {
   const { out } = await krt(["logs", "--help"]);
   const flags = [...(out.split("Examples:")[0] ?? "").matchAll(/--[a-z-]+/g)].map(([flag]) => flag);
   expect([...new Set(flags)].sort()).toEqual([
@@ -150,6 +150,6 @@ test.each(["bash", "zsh", "fish"])("the completion script for %s calls krt", asy
   expect(out).toContain("krt __complete -- ");
 });
 
-test("the version of the program needs no cluster", async () => {
+test("printing the version needs no cluster", async () => {
   expect(await krt(["version", "--client"])).toEqual({ code: 0, out: "krt 1.2.3\n", err: "" });
 });

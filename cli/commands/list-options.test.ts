@@ -21,7 +21,7 @@ test.each(Object.entries(cases))("%s", (_, [filters, want]) => {
   expect(runFieldSelector(filters)).toBe(want);
 });
 
-test("a phase that does not exist", () => {
+test("an unknown phase is rejected", () => {
   expect(() => runFieldSelector({ phase: "Faild" })).toThrow(
     expect.objectContaining({ advice: "Did you mean Failed?" }),
   );

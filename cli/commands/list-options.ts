@@ -3,7 +3,7 @@ import { runPhases } from "#api/run-phases.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 
-/** Filters of a list that the server applies. */
+/** List filters that the server applies. */
 export interface RunFilters {
   /** Comma-separated phases, as the user typed them. */
   readonly phase?: string;
@@ -28,8 +28,8 @@ export function runFieldSelector({ phase, runtime }: RunFilters): string | undef
 }
 
 /**
- * Reads phases; case does not matter.
- * @throws CliError for one that does not exist
+ * Parses phases, ignoring case.
+ * @throws CliError for an unknown phase
  */
 export function parsePhases<P extends string>(text: string, phases: readonly P[]): P[] {
   return text.split(",").map((word) => {

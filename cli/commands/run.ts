@@ -67,7 +67,7 @@ export const addRun: AddCommand = (parent, env, end) => {
 const noInput =
   "krt: standard input is ignored, because a Run cannot read it. Pass the data with --env, or include it in the script.\n";
 
-/** The Run that the flags describe. @throws CliError when there is no program */
+/** Builds the Run that the flags describe. @throws CliError if no program is given */
 export function runOf(args: readonly string[], script: string | undefined, flags: Flags): Unnamed<Run> {
   if (script === undefined && args.length === 0) {
     throw new CliError("no command or script specified", {

@@ -42,7 +42,7 @@ export async function showList<T extends KubeObject>(
   writeAs(format.as, cluster.env.out, text ?? (await show([], { resource, format, now: 0, list: true })));
 }
 
-/** @returns undefined when there is nothing */
+/** @returns undefined if the list is empty */
 async function listText<T extends KubeObject>(
   resource: ResourceType<T>,
   options: ShowListOptions<T>,

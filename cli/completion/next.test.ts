@@ -7,7 +7,7 @@ import { argumentKinds, nextOf } from "./next.ts";
 const program = createProgram(fakeEnvironment().env, () => {});
 const next = (line: string) => nextOf(program, line.split(" ").filter(Boolean));
 
-test("commands, then their commands, then their flags", () => {
+test("completes commands, then subcommands, then flags", () => {
   expect(next("").words).toEqual(expect.arrayContaining(["run", "list", "workflow", "local"]));
   expect(next("").words).not.toContain("__complete");
   expect(next("wf").words).toEqual(expect.arrayContaining(["run", "list", "get", "watch"]));

@@ -88,7 +88,7 @@ export interface Next {
 
 const programArguments: Next = { words: [], kind: "file", taken: [], cluster: {} };
 
-/** Reads the words before the one that is completed. Pure. */
+/** Determines the possible completions from the preceding words. This function is pure. */
 export function nextOf(program: Command, before: readonly string[]): Next {
   let command = program;
   const path: string[] = [];

@@ -21,7 +21,7 @@ const service = (status: string) => ({
   status: { conditions: [{ type: "Available", status, reason: "MissingEndpoints", message: "none" }] },
 });
 
-/** Answers of a cluster that is in order, by the end of their path. */
+/** The responses of a healthy cluster, keyed by path suffix. */
 const sound: Record<string, object | undefined> = {
   "/apis": { groups: [{ name: "apiregistration.k8s.io" }] },
   "/version": { gitVersion: "v1.34.4", minor: "34" },

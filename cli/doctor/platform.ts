@@ -115,7 +115,7 @@ export function certificateFindings(what: string, pem: Buffer, now: number): Fin
   }
 }
 
-/** A kubelet writes its own time into its Lease every 10 s. */
+/** A kubelet writes its current time to its Lease every 10 s. */
 export const clocks: Check = async ({ client, clock }) => {
   const { items } = await client.of(leases).list({ namespace: "kube-node-lease" });
   const findings = items.flatMap(({ metadata: { name }, spec }) => {

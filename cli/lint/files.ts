@@ -7,7 +7,7 @@ import { validationServer } from "./server.ts";
 export interface Linted {
   /** Sorted by file and position. */
   readonly findings: readonly Finding[];
-  /** Objects that could be read. */
+  /** The number of objects that could be read. */
   readonly objects: number;
   /** Returns a line of a file, counting from 1, or an empty string if it is not available. */
   line(file: string, number: number): string;

@@ -3,7 +3,7 @@ import { runCommand } from "../main.ts";
 import { fakeEnvironment, fakeFiles } from "../testing/fake-environment.ts";
 import { joined, runtime } from "../testing/manifests.ts";
 
-/** What lint says to a Workflow with these lines in its spec, its job and its step: each problem from its field on. */
+/** Lints a Workflow with the given lines in its spec, job and step. Returns each problem, starting at its field path. */
 async function lintWith({ spec = "", job = "", step = "" }: { spec?: string; job?: string; step?: string }) {
   const indented = (text: string, by: number) =>
     text
@@ -28,7 +28,7 @@ ${indented(job, 6)}
   return { code, messages: lines.map((line) => line.replace(/^ci\.yaml:\d+:\d+: Workflow ci: /, "")), err: err.text };
 }
 
-/** Keys and forms that people bring along from GitHub Actions, and words of what they are told. */
+/** Syntax that users bring from GitHub Actions, with fragments of the expected messages. */
 const habits: Record<string, [snippets: Parameters<typeof lintWith>[0], messages: RegExp]> = {
   on: [{ spec: "on: [push]" }, /^spec\.on\.push: .*create a WorkflowRun/],
   permissions: [{ spec: "permissions: {contents: read}" }, /^spec\.permissions: not supported\. .*do not get a token/],

@@ -14,7 +14,7 @@ export function ordered(findings: readonly Finding[]): Finding[] {
     });
 }
 
-/** Widest line of a file that is shown. */
+/** The maximum displayed width of a source line. */
 const width = 120;
 
 /**

@@ -5,7 +5,7 @@ import { exitCodes } from "../exit-codes.ts";
 /** SQLITE_READONLY and SQLITE_CANTOPEN (https://www.sqlite.org/rescode.html), which occur for another user's lock file. */
 const closedDatabase: ReadonlySet<unknown> = new Set([8, 14]);
 
-/** Whether something failed because the disk, or a quota, is used up; 13 is SQLITE_FULL. */
+/** Whether an error was caused by a full disk or an exceeded quota. Code 13 is SQLITE_FULL. */
 export function isDiskFull(error: unknown): boolean {
   const { code, errcode, cause } = Object(error) as { code?: unknown; errcode?: unknown; cause?: unknown };
   return code === "ENOSPC" || code === "EDQUOT" || errcode === 13 || (cause !== undefined && isDiskFull(cause));

@@ -6,7 +6,7 @@ import { fakeEnvironment, fakeFiles } from "../testing/fake-environment.ts";
 import { joined, run, runtime } from "../testing/manifests.ts";
 import { execute } from "./execute.ts";
 
-/** An environment in which no cluster can start: its directory is not there. */
+/** An environment in which no cluster can start, because its directory does not exist. */
 function setup() {
   const happened: string[] = [];
   const { env, out } = fakeEnvironment(fakeFiles({ "all.yaml": joined(runtime, run) }));

@@ -12,7 +12,7 @@ import { clusterLog, keptLines } from "./kept.ts";
 import { type RunOptions, runPlan } from "./run-plan.ts";
 import { readSecrets, type SecretFlags, withSecrets } from "./secrets.ts";
 
-/** Lines of the cluster's log that are shown when it fails. */
+/** The number of lines of the cluster's log to show when it fails. */
 const logTail = 20;
 
 /**

@@ -2,7 +2,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { nodeLayout } from "#local/node/layout.ts";
 import type { View } from "../progress/view.ts";
 
-/** Log of the components of the cluster, in the state directory. */
+/** Returns the path of the components' log in the state directory. */
 export const clusterLog = (directory: string): string => `${directory}/cluster.log`;
 
 /** Lists the locations of artifacts, workspaces and logs in a state directory that is kept. */

@@ -64,7 +64,7 @@ export async function runPlan(
   return finish();
 }
 
-/** @returns what to do when the cluster has stopped. */
+/** @returns the function to call after the cluster has stopped */
 async function inCluster(
   { cluster, startMs }: { readonly cluster: Cluster; readonly startMs: number },
   plan: Plan,

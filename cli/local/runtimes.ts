@@ -27,7 +27,7 @@ const namespace = "default";
 const claim = "artifacts";
 
 /**
- * Reads `bash,python`.
+ * Parses a list such as `bash,python`.
  * @throws CliError for an unknown name
  */
 export function parseRuntimes(text: string): Name[] {

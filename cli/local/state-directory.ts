@@ -12,10 +12,10 @@ import { clusterOn } from "./directory-error.ts";
 export const maxStatePath = 40;
 
 /**
- * The directory of the local cluster: the one that is named, or `krt` in the XDG state directory
+ * Returns the local cluster's directory, which defaults to `krt` in the XDG state directory
  * (https://specifications.freedesktop.org/basedir-spec).
  *
- * @throws CliError when its path is too long for the sockets below it
+ * @throws CliError if the path is too long for the sockets inside it
  */
 export function stateDirectory(named: string | undefined, variables: Environment["variables"]): string {
   const { XDG_STATE_HOME: state, HOME: home } = variables;
@@ -33,7 +33,7 @@ export function stateDirectory(named: string | undefined, variables: Environment
   return directory;
 }
 
-/** Log of a cluster that runs in the background, and of its components. */
+/** Returns the path of the log of a background cluster and its components. */
 export const logOf = (directory: string): string => `${directory}/cluster.log`;
 
 /** Returns the cluster that is running in the directory. @throws CliError if there is none */

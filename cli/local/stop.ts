@@ -4,7 +4,7 @@ import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { clusterOn } from "./directory-error.ts";
 
-/** How long a cluster has to end its Pods and store what is pending, in milliseconds. */
+/** How long a cluster has to stop its Pods and persist pending changes, in milliseconds. */
 const shutdownTimeoutMs = 30_000;
 
 const pollIntervalMs = 50;

@@ -26,7 +26,7 @@ const startTimeoutMs = 60_000;
 /** How often to check, in milliseconds. */
 const pollIntervalMs = 50;
 
-/** Lines of the log that are shown when it fails. */
+/** The number of log lines to show when the cluster fails. */
 const logTail = 20;
 
 /** `krt local up` */

@@ -14,7 +14,7 @@ import { planOf } from "./plan.ts";
 
 const crds = platformCrds();
 
-/** The API server of a local cluster, with its admission rules and without anything that acts on objects. */
+/** The API server of a local cluster, with its admission rules but no controllers. */
 function setup() {
   const clock = new VirtualClock();
   const client = createClient(memoryTransport({ handle: (r) => api.handle(r), watch: (r) => api.watch(r) }, clock));

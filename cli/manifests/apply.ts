@@ -32,7 +32,7 @@ export async function apply(plan: Plan, client: Client): Promise<Executions> {
   };
 }
 
-/** A misspelt field is an error, not something to drop in silence. */
+/** Reject a misspelled field instead of silently dropping it. */
 const strict = { fieldValidation: "Strict" } as const;
 
 type Result<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly problems: Problem[] };

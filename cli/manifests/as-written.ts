@@ -20,7 +20,7 @@ type Reading =
   | "text"
   /** As in YAML 1.2: `yes` is a string and `1.5` is a number. `3.10` is a string, because a number would lose the zero. */
   | "any"
-  /** As it was read. */
+  /** As the parser read it. */
   | "typed";
 
 /** Maps whose values are always strings, although a manifest may write them as numbers or booleans. */

@@ -38,7 +38,7 @@ const instead: Readonly<Record<string, string>> = {
   CronJob: "Use a Workflow with on.schedule.",
 };
 
-/** Position of a kind in the order of application. */
+/** Returns the position of a kind in the order in which kinds are applied. */
 export const rankOf = (resource: AnyResource): number => order.indexOf(resource);
 
 /** Returns the resource type of a manifest, or the problem with its `apiVersion` or `kind`. */

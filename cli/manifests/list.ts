@@ -1,7 +1,7 @@
 import { member } from "./members.ts";
 import type { ParsedDocument } from "./parse.ts";
 
-/** The objects of a document: those in a `kind: List`, which `kubectl get a b -o yaml` writes, or the document itself. */
+/** Returns the items of a `kind: List`, which `kubectl get a b -o yaml` prints, or else the document itself. */
 export function objectsOf(document: ParsedDocument): readonly ParsedDocument[] {
   const { value, at, scalar } = document;
   const items = member(value, "items");

@@ -48,7 +48,7 @@ function inBlock(source: string, header: number, line: number, column: number): 
   return at + indent + column - 1;
 }
 
-/** A doubled quote, or a backslash with what follows it, is one character of the text. */
+/** A doubled quote or a backslash escape counts as one character of the string. */
 function inQuotes(source: string, start: number, column: number): number {
   const quote = source[start];
   let at = start + 1;

@@ -11,11 +11,11 @@ import { notAString } from "./wrong-type.ts";
 export interface Manifest {
   readonly file: string;
   readonly resource: ResourceType<KubeObject>;
-  /** With its namespace, where the kind has one. */
+  /** The object, including its namespace if the kind is namespaced. */
   readonly object: New<KubeObject> & { readonly [field: string]: unknown };
   at(path: string, inText?: Position): Position;
   scalar(path: string): Scalar | undefined;
-  /** A line of the file, from 1. */
+  /** Returns a line of the file, counting from 1. */
   line(number: number): string;
 }
 

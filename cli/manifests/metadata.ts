@@ -1,7 +1,7 @@
 import { entries, member } from "./members.ts";
 import { nameOfType, notAString, type WrongType } from "./wrong-type.ts";
 
-/** What is wrong with a field of the metadata. */
+/** A problem with a metadata field. */
 export interface MetadataProblem extends WrongType {
   readonly path: string;
 }

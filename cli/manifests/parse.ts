@@ -16,7 +16,7 @@ import { locateText } from "./locate-text.ts";
 import { pastedProblem } from "./pasted.ts";
 import type { Position, Problem } from "./problem.ts";
 
-/** A value as it is read, and as the file spells it where that is known. */
+/** A parsed value, with its source text if that is known. */
 export interface Scalar {
   readonly value: unknown;
   readonly source: string | undefined;
@@ -27,14 +27,14 @@ export interface ParsedDocument {
   readonly file: string;
   readonly value: unknown;
   /**
-   * Where the field of a path is written, or the nearest one above it.
+   * Returns the position of the field at a path, or of its nearest ancestor.
    *
    * @param inText a position inside the field's string; if it cannot be mapped to the file, the field's position is returned
    */
   at(path: string, inText?: Position): Position;
   /** Returns the number, boolean or string at a path, or undefined if there is none. */
   scalar(path: string): Scalar | undefined;
-  /** A line of the file, from 1. */
+  /** Returns a line of the file, counting from 1. */
   line(number: number): string;
 }
 
@@ -66,7 +66,7 @@ function isForeign(tag: unknown): boolean {
   return foreign.has(uri) || format === "TIME";
 }
 
-/** The documents of a file, JSON included. Documents without content are left out. */
+/** Parses the documents of a YAML or JSON file. Skips empty documents. */
 export function parseManifests(file: string, text: string): Parsed {
   const pasted = pastedProblem(file, text);
   if (pasted !== undefined) return { documents: [], problems: [pasted] };
@@ -111,7 +111,7 @@ export function parseManifests(file: string, text: string): Parsed {
         line: (number) => fileLines[number - 1] ?? "",
       });
     } catch (error) {
-      // So many aliases that the document would explode.
+      // The document has too many aliases to expand safely.
       problems.push({ file, ...positionAt(root.range?.[0] ?? 0), message: lowerFirst(whyOf(error)) });
     }
   }

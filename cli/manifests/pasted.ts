@@ -8,10 +8,10 @@ const oddSpace = String.raw`[\u00A0\u2000-\u200B\u202F\u2060\u3000]`;
 const loneCr = /\r(?!\n)/;
 const suspicious = new RegExp(`${oddSpace}|${loneCr.source}|\`\`\`|~~~|: +\\*[ /]`);
 
-/** An odd space that takes the place of indentation, or of the space after a dash, a key or a colon. */
+/** Matches an unusual space character in indentation, or after a dash, a key or a colon. */
 const inKey = new RegExp(String.raw`^(?:-|[\w./-]+:|[\w./-]+(?=${oddSpace}+:))?(?=${oddSpace})`);
 const beforeValue = new RegExp(`^(?=${oddSpace})`);
-/** Indentation that contains one turns a key into a continuation of the previous line's value. */
+/** Such a space in the indentation turns a key into a continuation of the previous line's value. */
 const inIndentation = new RegExp(String.raw`^[^]*?\n *(?=${oddSpace}[^\S\n]*(?:- |[\w./-]+:))`);
 
 /** Returns the first such problem. Scripts and quoted strings may contain any of these characters. */

@@ -24,7 +24,7 @@ const mismatch = /^(Invalid value: .*?): \S+ in body should match '(.*)'$/s;
 /** Matches the message for an invalid name that Kubernetes validates itself. */
 const badName = /^(Invalid value: .*?): a lowercase RFC 1123 (subdomain|label) must consist of /s;
 
-/** Types as the API server calls them. */
+/** The API server's names for types. */
 const types: Readonly<Record<string, string>> = {
   string: "a string",
   array: "a list",

@@ -48,7 +48,7 @@ test("referenced objects are created first, and otherwise the file order is kept
   });
 });
 
-test("every Workflow is executed once when nothing else asks for an execution", () => {
+test("every Workflow is executed once if the files request no other execution", () => {
   const other = workflow.replace("name: ci", "name: nightly, namespace: default");
   const { executions } = planOf(manifestsOf(joined(runtime, workflow, other)));
   expect(executions.map(({ object }) => object)).toEqual([
@@ -70,7 +70,7 @@ test("a called Workflow is not executed separately, unless it is selected", () =
   expect(() => started(["deplo"])).toThrow('Workflow "deplo" not found in the files');
 });
 
-test("a Workflow of the same name in another namespace is not the one that is used", () => {
+test("a Workflow with the same name in another namespace is not used", () => {
   const other = deploy.replace("name: deploy", "name: deploy, namespace: other");
   const there = runtime.replace("name: bash", "name: bash, namespace: other");
   expect(plan(runtime, there, deploy, other, ship).executions).toEqual(["WorkflowRun deploy-", "WorkflowRun ship-"]);

@@ -9,11 +9,11 @@ import { entries, member } from "./members.ts";
 import { ManifestError } from "./problem.ts";
 import { missingReferences } from "./references.ts";
 
-/** What is created in a temporary cluster, in this order, and then waited for. */
+/** The objects to create in a temporary cluster, in order, and then wait for. */
 export interface Plan {
-  /** Everything that runs refer to. */
+  /** The objects that the executions refer to. */
   readonly definitions: readonly Manifest[];
-  /** What is executed and awaited. */
+  /** The executions to start and wait for. */
   readonly executions: readonly Execution[];
 }
 
@@ -89,7 +89,7 @@ function toExecution(manifest: Manifest): Execution {
   return { kind: manifest.resource.kind, object: manifest.object, manifest } as unknown as Execution;
 }
 
-/** One execution of a Workflow, with a generated name. */
+/** Builds one execution of a Workflow, with a generated name. */
 function startOf(manifest: Manifest): Execution {
   const { name, namespace } = manifest.object.metadata;
   const metadata = { generateName: `${name}-`, ...(namespace === undefined ? {} : { namespace }) };

@@ -4,16 +4,16 @@ export interface Position {
   readonly column: number;
 }
 
-/** Something that is wrong in a file that a user wrote. */
+/** A problem in a user's file. */
 export interface Problem extends Position {
   readonly file: string;
-  /** What is wrong: a clause without a full stop. */
+  /** The problem, as a clause without a full stop. */
   readonly message: string;
-  /** What to write instead: a sentence. */
+  /** How to fix the problem, as a sentence. */
   readonly advice?: string | undefined;
 }
 
-/** `file:line:column: message. Advice.`, a form that editors and terminals turn into links. */
+/** Formats a problem as `file:line:column: message. Advice.`, which editors and terminals turn into a link. */
 export function formatProblem({ file, line, column, message, advice }: Problem): string {
   return `${file}:${line}:${column}: ${message}${advice === undefined ? "" : `. ${advice}`}`;
 }

@@ -93,7 +93,7 @@ test.each([
   ["in UTF-16", utf16("le")],
   ["in UTF-16, the other way round", utf16("be")],
   ["with Windows line ends", Buffer.from(text.replaceAll("\n", "\r\n"))],
-])("a manifest %s reads as a clean one", async (_, bytes) => {
+])("a manifest %s parses the same as a clean one", async (_, bytes) => {
   const files = { ...fakeFiles({ "s.yaml": "" }), read: async () => bytes };
   const [manifest] = await readManifests(["s.yaml"], undefined, files);
   expect(manifest?.object).toMatchObject({ kind: "Secret", stringData: { a: "ü" } });

@@ -21,10 +21,10 @@ export interface ReadOptions {
 }
 
 /**
- * Reads the objects of files, of the files in directories, and of standard input (`-`), in the order given.
+ * Reads objects from files, directories and standard input (`-`), in the order given.
  *
- * @param namespace given on the command line; objects that name none get it, or `fallback`
- * @throws ManifestError naming every problem; CliError when a file cannot be read.
+ * @param namespace the namespace from the command line. Objects without a namespace get this one, or else `fallback`.
+ * @throws ManifestError that lists every problem, or CliError if a file cannot be read
  */
 export async function readManifests(
   paths: readonly string[],

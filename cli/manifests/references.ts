@@ -5,11 +5,11 @@ import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";
 import type { Problem } from "./problem.ts";
 
-/** A name in one object that another object must have. */
+/** A reference by name from one object to another. */
 interface Reference {
   readonly kind: string;
   readonly name: unknown;
-  /** Where it is written. */
+  /** The path of the referring field. */
   readonly path: string;
 }
 

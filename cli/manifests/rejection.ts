@@ -80,7 +80,7 @@ function fieldAdvice({ resource, object }: Manifest, path: string): string | und
   return suggestion(last, free) ?? `Valid fields: ${names.join(", ")}.`;
 }
 
-/** Members and indexes of a path; keys with dots do not matter here, since the schema has no such fields. */
+/** Splits a path into member names and indexes. Keys with dots can be ignored, because the schema has no such fields. */
 const segmentsOf = (path: string): string[] => path.split(/[.[\]]+/).filter((segment) => segment !== "");
 
 function child(schema: unknown, segment: string): unknown {

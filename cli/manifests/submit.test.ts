@@ -16,7 +16,7 @@ function setup() {
   const api = createApiServer({ crds: platformCrds(), clock, random: seededRandom(7) });
   const client = createClient(memoryTransport(api, clock));
   const notes: string[] = [];
-  /** Only definitions: what a cluster that lives on keeps. */
+  /** Submits only definitions, which a persistent cluster keeps. */
   const put = async (text: string) => {
     notes.length = 0;
     await submit({ definitions: manifestsOf(text), executions: [] }, client, (note) => notes.push(note));

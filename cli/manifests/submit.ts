@@ -10,7 +10,7 @@ import type { Plan } from "./plan.ts";
 import { ManifestError } from "./problem.ts";
 import { rejectionProblems } from "./rejection.ts";
 
-/** A misspelt field is an error, not something to drop in silence. */
+/** Reject a misspelled field instead of silently dropping it. */
 const strict = { fieldValidation: "Strict" } as const;
 
 /**

@@ -1,4 +1,4 @@
-/** This machine as a runner of GitHub Actions. */
+/** Presents this machine as a GitHub Actions runner. */
 import { jsonEqual } from "#api/json.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
@@ -17,7 +17,7 @@ const platform =
 /** Whether a `runs-on` label matches this machine. */
 export const isThisMachine = (label: string): boolean => platform.test(label) || label === "self-hosted";
 
-/** What built-in actions need to know. @param directory of the working tree */
+/** Returns the runner information that built-in actions need. @param directory the path of the working tree */
 export function runnerHere(directory: string): Record<string, string> {
   const home = process.env.HOME;
   return {
@@ -52,7 +52,7 @@ export async function onThisMachine(manifests: readonly Manifest[], files: Input
         object: object as Manifest["object"],
         scalar: () => undefined,
       }));
-      // All of them share one store, so that jobs can hand over artifacts.
+      // All of these Runtimes share one store, so that jobs can pass artifacts to each other.
       all.push(...made.filter((one) => !all.some(({ object }) => jsonEqual(object, one.object))));
     }
     if (!isMap(spec) || !jobs.some(([, job]) => usesBuiltIn(job))) continue;

@@ -1,4 +1,4 @@
-/** What is wrong with the type of a value, in words. */
+/** A plain-language description of a type error. */
 export interface WrongType {
   readonly message: string;
   readonly advice?: string;

@@ -5,7 +5,7 @@ import { errorResponse } from "./error-response.ts";
 /** Each client can hold a sandbox. */
 const maxClients = 32;
 
-/** The server of one client, and how to release its sandbox when the client leaves. */
+/** The MCP server for one client, and a function that releases its sandbox when the client leaves. */
 export interface ClientServer {
   readonly server: McpServer;
   release(): Promise<void>;

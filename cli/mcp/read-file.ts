@@ -4,7 +4,7 @@ import type { ContentBlock } from "@modelcontextprotocol/server";
 import type { Session } from "#sdk/sessions/session.ts";
 import { binaryType, sniffBytes } from "./file-types.ts";
 
-/** The most text that one call returns. */
+/** The maximum amount of text that one call returns. */
 export const maxPageBytes = 50_000;
 /** In base64 this stays below 5 MB, the smallest limit among the common model APIs. */
 export const maxImageBytes = 3 * 1024 * 1024;

@@ -20,7 +20,7 @@ interface Output {
   readonly stderr: string;
 }
 
-/** The most characters of one output stream that a model gets. The middle of longer output is omitted. */
+/** The maximum number of characters that a model gets from one output stream. The middle of longer output is omitted. */
 const maxOutputLength = 50_000;
 
 const hasBash = new WeakMap<Sandbox, boolean>();
@@ -31,7 +31,7 @@ async function shellOf(session: Sandbox): Promise<string | undefined> {
   return hasBash.get(session) ? "bash" : undefined;
 }
 
-/** @throws what `exec` throws; {@link describeFailure} describes it */
+/** @throws any error from `exec`. Use {@link describeFailure} to describe it. */
 export async function runCommand(
   session: Sandbox,
   { command, directory, input, timeoutSeconds }: z.infer<typeof commandArguments>,
@@ -44,7 +44,7 @@ export async function runCommand(
   return { text: withOutput(headline, result), isError: exitCode !== 0 };
 }
 
-/** A command that did not finish, with its output so far. @throws any other error */
+/** Describes a command that did not finish, with its output so far. @throws any other error */
 export function describeFailure(error: unknown): ToolText {
   if (!(error instanceof OperationFailedError || error instanceof SessionEndedError)) throw error;
   return { text: withOutput(error.message, error), isError: true };

@@ -25,7 +25,7 @@ export class Sandbox {
   }
 
   /**
-   * Does some work in the session. If another session had to be opened, the files of the old one are not there.
+   * Runs `work` in the session. If a new session had to be opened, the files of the old session are lost.
    *
    * @param onWaiting called if this call opens the session, and the session has to wait
    */
@@ -38,7 +38,7 @@ export class Sandbox {
       session = await used;
       return await work(session);
     } catch (error) {
-      // Whatever else went wrong, the session and its files are still there.
+      // After any other error, the session and its files still exist.
       const isLost =
         error instanceof SessionEndedError || error instanceof StatusError || error instanceof TransportError;
       if ((isLost || session === undefined) && this.#session === used) this.#session = undefined;

@@ -63,7 +63,7 @@ export function fields(all: readonly Field[]): string[] {
   });
 }
 
-/** A title and indented lines; nothing when there are none. */
+/** Formats a title followed by indented lines. Returns nothing if there are no lines. */
 export function section(title: string, lines: readonly string[]): string[] {
   return lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  ${line}`)];
 }

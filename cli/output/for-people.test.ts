@@ -14,13 +14,16 @@ import { Capture } from "../testing/capture.ts";
 import { fakeEnvironment } from "../testing/fake-environment.ts";
 import { forPeople } from "./for-people.ts";
 
-/** Clears the screen, writes a line that the platform never said, hides what follows, and the same in one byte. */
+/**
+ * Clears the screen, forges a line from kruntimes, hides the following text, and repeats the attempt with a single-byte control
+ * code.
+ */
 const steering = "\u001b[2J\u001b[H\rRun x succeeded\u001b[8m \u009b31m \u202egnp.exe";
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
 const steers = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202a-\u202e]/;
 const namespace = "default";
 
-/** Runs krt on a cluster in which every text that people may choose steers a terminal. */
+/** Runs krt against a cluster in which every user-controlled string contains terminal control sequences. */
 async function krt(argv: readonly string[], { isTerminal = true } = {}) {
   const api = createApiServer({ crds: platformCrds(), clock: systemClock, random: systemRandom });
   const client = createClient(memoryTransport(api, systemClock));
@@ -66,10 +69,10 @@ test.each([
   "get ended -o jsonpath={.status.message}",
   "workflow get flow",
   `get ${steering.replaceAll(" ", "")}`,
-])("no word of others steers the terminal on which krt %j is typed", async (line) => {
+])("untrusted text cannot control the terminal in krt %j", async (line) => {
   const { out, err } = await krt(line.split(" "));
   expect(out + err).not.toMatch(steers);
-  // YAML has a shorter way to write it.
+  // YAML has a shorter escape for it.
   expect(out + err).toMatch(/\\(u001b|e)\[2J/);
 });
 

@@ -21,7 +21,7 @@ function shown(format: string | undefined, change: Partial<ShowOptions> = {}, ob
   return show(objects, { resource: runs, format: parseFormat(format), now: start, list: false, ...change });
 }
 
-test("a table has the columns of kubectl, as wide as they need to be", async () => {
+test("a table has kubectl's columns, sized to their contents", async () => {
   expect(await shown(undefined, {}, [run, fresh])).toBe(
     [
       "NAME            RUNTIME   PHASE    REASON        POD   AGE",
@@ -32,7 +32,7 @@ test("a table has the columns of kubectl, as wide as they need to be", async () 
   );
 });
 
-test("wide has all columns, and no value breaks its line", async () => {
+test("wide output has all columns, and no value contains a line break", async () => {
   expect(await shown("wide")).toMatch(/ AGE +ATTEMPT +DURATION +MESSAGE\n.* 95s +2 +1\.5s +exit code 7:\\nno\n$/);
 });
 
@@ -55,7 +55,7 @@ test("data formats include each object's type, and use a List when a list was re
   expect(await shown("jsonpath={.status.phase}")).toBe("Failed");
 });
 
-test("a format that does not exist", async () => {
+test("an unknown format is rejected", async () => {
   expect(() => parseFormat("jsno")).toThrow(expect.objectContaining({ advice: "Did you mean json?" }));
   expect(() => parseFormat("xml")).toThrow('unknown output format "xml"');
 });

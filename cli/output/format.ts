@@ -17,11 +17,11 @@ export type Format =
 
 const names = ["json", "yaml", "wide", "name", "jsonpath=..."];
 
-/** What `-o` takes, for the help. */
+/** The help text for `-o`. */
 export const formatHelp = "output format: json, yaml, wide, name or jsonpath=TEMPLATE (default: a table)";
 
 /**
- * Reads the value of `-o`.
+ * Parses the value of `-o`.
  * @throws CliError
  */
 export function parseFormat(text: string | undefined): Format {
@@ -39,13 +39,13 @@ export interface ShowOptions {
   readonly format: Format;
   /** Milliseconds since the epoch. */
   readonly now: number;
-  /** Whether objects are of several namespaces. */
+  /** Whether the objects come from several namespaces. */
   readonly allNamespaces?: boolean;
   /** Whether the user requested a list. If so, data formats print a List, even for a single object. */
   readonly list: boolean;
 }
 
-/** The objects in the format, with the line end. */
+/** Formats the objects, with a trailing newline. */
 export async function show(objects: readonly KubeObject[], options: ShowOptions): Promise<string> {
   const { format, resource } = options;
   switch (format.as) {
@@ -70,7 +70,7 @@ function data(objects: readonly KubeObject[], { resource, list }: ShowOptions): 
   return list || typed.length !== 1 ? { apiVersion: "v1", kind: "List", metadata: {}, items: typed } : typed[0];
 }
 
-/** The columns of `kubectl get`. */
+/** Formats a table with the columns of `kubectl get`. */
 async function table(
   objects: readonly KubeObject[],
   { resource, now, allNamespaces = false }: ShowOptions,

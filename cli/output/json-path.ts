@@ -1,14 +1,13 @@
 import { compileJsonPath, unquoted } from "#kube/json-path.ts";
 import { CliError } from "../errors.ts";
 
-/** A part of a template, which writes its text for one value. */
+/** A part of a template, which renders its text for one value. */
 type Part = (root: unknown) => string;
 
 /**
- * Compiles a template of kubectl's `-o jsonpath=`: text with `{...}` around paths (`{.items[*].metadata.name}`), quoted text
- * (`{"\n"}`) and `{range PATH}...{end}`. A template without braces is one path.
- *
- * @throws CliError that names what cannot be read
+ * Compiles a kubectl `-o jsonpath=` template, which is text with `{...}` around paths (`{.items[*].metadata.name}`), quoted
+ * strings (such as a newline escape) and `{range PATH}...{end}`. A template without braces is a single path.\n
+ * @throws CliError that identifies the part that cannot be parsed
  */
 export function compileTemplate(template: string): Part {
   const text = template.includes("{") ? template : `{${template}}`;
@@ -53,7 +52,10 @@ function partsUntilEnd(queue: Token[], template: string, inRange: boolean): Part
   return parts;
 }
 
-/** Finds all values at a path. @throws CliError that names what cannot be read */
+/**
+ * Compiles a path into a function that finds all matching values. @throws CliError that identifies the part that cannot be
+ * parsed
+ */
 export const compilePath = (path: string) => compileJsonPath(path, unreadable);
 
 const unreadable = (path: string, part: string) =>

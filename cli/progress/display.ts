@@ -3,7 +3,7 @@ import type { View } from "./view.ts";
 
 /** How progress is shown. */
 export interface Display {
-  /** Something has changed, or time has passed. */
+  /** Updates the display after something has changed or time has passed. */
   update(view: View): void;
   log(line: LogLine): void;
   /** Prints a message from krt itself. */

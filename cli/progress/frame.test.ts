@@ -63,7 +63,7 @@ test("a small terminal shows the last lines and the number of hidden lines", () 
   expect(frame(view, { ...options, rows: 1, columns: 1 })).toHaveLength(1);
 });
 
-test("waits are colored where colors are wanted", () => {
+test("waits are colored when colors are enabled", () => {
   expect(frame(view, { ...options, color: true }).at(-1)).toBe(
     "\u001b[33mbuild/a is waiting: WorkspaceNotBound: no Pod\u001b[0m",
   );

@@ -11,16 +11,16 @@ export interface FrameOptions {
   readonly color: boolean;
   readonly columns: number;
   readonly rows: number;
-  /** Order of the jobs of a WorkflowRun, where it is known. */
+  /** Returns the order of a WorkflowRun's jobs, if it is known. */
   readonly orderOf: OrderOf;
 }
 
-/** Order of the jobs of a WorkflowRun by its name, where it is known. */
+/** Returns the order of the named WorkflowRun's jobs, if it is known. */
 export type OrderOf = (workflowRun: string) => readonly string[] | undefined;
 
 /** Renders one frame of the live display, truncated to the height and width of the terminal. */
 export function frame(view: View, { now, color, columns, rows, orderOf }: FrameOptions): string[] {
-  // The last column is left free: some terminals wrap when it is written.
+  // Leave the last column empty, because some terminals wrap when it is written.
   const width = Math.max(1, columns - 1);
   const used = view.used && new Map([...view.used].map(([name, run]) => [name, withoutWaits(run)]));
   const maxLines = Math.max(1, rows - 1);

@@ -36,7 +36,7 @@ export function labelOf(run: Run, many: boolean, used: UsedRuns = noneUsed): str
   return stepLabel(owner, path, many);
 }
 
-/** The name of the WorkflowRun that an object is a child of. */
+/** Returns the name of the WorkflowRun that owns an object. */
 function ownerOf({ metadata }: Pick<Run, "metadata">): string | undefined {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
   return owner?.kind === workflowRuns.kind ? owner.name : undefined;

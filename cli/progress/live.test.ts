@@ -36,7 +36,7 @@ test("running steps are redrawn in place, and their durations count up", () => {
   expect(see(100)).toEqual(["● a  Running  2.1s"]);
 });
 
-test("output scrolls by above the drawing", () => {
+test("output scrolls above the live display", () => {
   const { display, see } = setup();
   display.note("Started");
   display.update(runs("a"));
@@ -46,7 +46,7 @@ test("output scrolls by above the drawing", () => {
   expect(see(60)).toEqual(["Started", "a | one", "a | two", "● a  Running  60ms"]);
 });
 
-test("lines of output that are longer than the terminal do not disturb the drawing", () => {
+test("output lines wider than the terminal do not corrupt the display", () => {
   const { display, see } = setup(20);
   display.update(runs("a"));
   see(60);
@@ -55,7 +55,7 @@ test("lines of output that are longer than the terminal do not disturb the drawi
   expect(see(1000)).toEqual([`a | ${"x".repeat(16)}`, "x".repeat(14), "● a  Running  1.1s"]);
 });
 
-test("a flood of changes is drawn a few times only", () => {
+test("a burst of changes causes only a few redraws", () => {
   const { out, clock, display } = setup();
   let drawings = 0;
   out.write = () => {
@@ -69,7 +69,7 @@ test("a flood of changes is drawn a few times only", () => {
   expect(drawings).toBeLessThanOrEqual(21);
 });
 
-test("at the end the drawing is erased, printed lines stay, and no timer is left", () => {
+test("ending erases the display, keeps printed lines and leaves no timer", () => {
   const { out, clock, display, see } = setup();
   display.update(runs("a"));
   see(60);
@@ -81,14 +81,14 @@ test("at the end the drawing is erased, printed lines stay, and no timer is left
   expect(out.listeners).toBe(0);
 });
 
-test("a new size is drawn at once, also when lines were wrapped by it", () => {
+test("a resize redraws immediately, even if it wrapped lines", () => {
   const { out, clock, display } = setup(40);
   display.update(runs("a-name-that-is-rather-long"));
   clock.advance(0);
   out.text = "";
   out.resize(20, 10);
   clock.advance(50);
-  // The line of 38 characters takes two rows now.
+  // The 38-character line now takes two rows.
   expect(out.text.startsWith("\u001b[2A\r\u001b[J")).toBe(true);
   expect(out.text).toContain("● a-name-that-is-r…");
 });

@@ -10,10 +10,10 @@ import type { View } from "./view.ts";
 /** The minimum time between redraws, which limits the cost of a burst of changes or output. */
 const drawMs = 50;
 
-/** Durations count up this often while nothing else happens. */
+/** How often durations are updated while nothing else changes. */
 const tickMs = 250;
 
-/** The tree of jobs and steps, drawn over and over at the bottom of a terminal; output scrolls by above it. */
+/** Redraws the tree of jobs and steps at the bottom of a terminal. Output scrolls above it. */
 export class LiveDisplay implements Display {
   readonly #out: Output;
   readonly #clock: Clock;

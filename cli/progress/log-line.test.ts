@@ -12,7 +12,7 @@ const record = (part: Partial<LogRecord>): LogRecord => ({
   ...part,
 });
 
-test("text is shown as it is, bytes as far as they are text", () => {
+test("text is shown unchanged, and bytes are decoded where possible", () => {
   expect(recordText(record({ message: "a\tb " }))).toBe("a\tb ");
   const bytes = Buffer.from([0x61, 0xff, 0x62]).toString("base64");
   expect(recordText(record({ message: bytes, encoding: "base64" }))).toBe("a\ufffdb");

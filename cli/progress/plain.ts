@@ -12,7 +12,7 @@ import type { View } from "./view.ts";
  */
 const holdMs = 20;
 
-/** Progress as lines, one for each change: for files, pipes and terminals that cannot be redrawn. */
+/** Prints one line for each change. Used for files, pipes and terminals that cannot be redrawn. */
 export class PlainDisplay implements Display {
   readonly #out: Output;
   readonly #clock: Clock;

@@ -22,12 +22,12 @@ export class Screen {
    */
   draw(lines: readonly string[], above = ""): void {
     const below = printableLines(lines.map((line) => `${line}\n`).join(""), this.#out.color);
-    // As bytes: it moves the cursor.
+    // Write bytes, because the text contains cursor movements.
     this.#out.write(Buffer.from(`${this.#erase()}${above}${below}`));
     this.#drawn = lines.map((line) => [...stripVTControlCharacters(line)].length);
   }
 
-  /** Moves to the first line that was drawn and clears from there. A terminal that became narrower has wrapped lines. */
+  /** Moves to the first drawn line and clears from there. Accounts for lines that wrapped when the terminal became narrower. */
   #erase(): string {
     const columns = Math.max(1, this.#out.columns());
     const rows = this.#drawn.reduce((sum, length) => sum + Math.max(1, Math.ceil(length / columns)), 0);

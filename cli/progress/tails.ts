@@ -2,7 +2,7 @@ import type { LogRecord } from "#api/log-record.ts";
 import { type LogReport, LogScanner } from "#sdk/workflows/log-report.ts";
 import { recordText, terminalText } from "./log-line.ts";
 
-/** Lines that are kept of each attempt, for the summary of what failed. */
+/** The number of lines that are kept per attempt, for the failure summary. */
 export const tailLines = 10;
 
 /** The last lines and the errors that each Run printed in its latest attempt. */

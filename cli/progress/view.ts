@@ -11,10 +11,10 @@ export interface View extends Executions {
 
 /** A Run that cannot be scheduled, and the reason. */
 export interface Wait {
-  /** Label of the Run: see `labelOf`. */
+  /** The Run's label. See `labelOf`. */
   readonly label: string;
   readonly reason: string;
-  /** Sentences for people: what it waits for and what they can do. */
+  /** Explains what the Run is waiting for and what the user can do. */
   readonly text: string;
 }
 
@@ -23,7 +23,7 @@ export function isSuccess({ workflowRuns, runs }: Executions): boolean {
   return [...workflowRuns, ...runs].every(({ status }) => status?.phase === "Succeeded");
 }
 
-/** Whether several things are executed at once: then labels need the names of the WorkflowRuns. */
+/** Whether there are several executions, in which case labels must include the WorkflowRun's name. */
 export function isMany({ workflowRuns, runs }: Executions): boolean {
   return workflowRuns.length + runs.length > 1;
 }

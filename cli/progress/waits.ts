@@ -8,7 +8,7 @@ import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
 import { labelOf } from "./label.ts";
 import type { Wait } from "./view.ts";
 
-/** A wait is shown after this long: a second or two is what Pods need to start. */
+/** A wait is shown only after this long, because Pods normally need a second or two to start. */
 export const longWaitMs = 5000;
 
 /** Whether a Run is waiting to be scheduled, even if the scheduler has not reported a reason. */
@@ -45,9 +45,9 @@ export class WaitTracker {
   readonly #since = new Map<string, number>();
 
   /**
-   * @param runs all Runs there are
-   * @param now milliseconds of a clock that never goes back
-   * @returns the Runs that have waited long enough to be shown, and the milliseconds until the next one has
+   * @param runs all known Runs
+   * @param now the time of a monotonic clock, in milliseconds
+   * @returns the Runs that have waited long enough to be shown, and the milliseconds until the next Run qualifies
    */
   update(runs: Iterable<Run>, now: number): { readonly long: Run[]; readonly nextMs: number | undefined } {
     const waiting = new Map([...runs].filter(isWaiting).map((run) => [run.metadata.uid, run]));

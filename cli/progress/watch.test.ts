@@ -71,7 +71,7 @@ const record = (run: string, message: string): LogRecord => ({
   message,
 });
 
-test("it is over when everything that is awaited has ended, and not before", async () => {
+test("the watch finishes only when all awaited executions have ended", async () => {
   const { watched, finish, isOver, create } = await setup(["a", "b"]);
   await create("somebody-elses");
   await finish("a");
@@ -104,7 +104,7 @@ test("a wait is shown when it has lasted five seconds, without any event", async
   await watched.stop();
 });
 
-test("a reason that comes late is shown at once", async () => {
+test("a late reason is shown immediately", async () => {
   const { watched, move, display, clock } = await setup(["a"]);
   await clock.elapse(6000);
   expect(display.views.at(-1)?.waits).toEqual([]);
@@ -131,7 +131,7 @@ test("a problem with the Runtime is reported when it becomes known", async () =>
   await watched.stop();
 });
 
-test("output is shown under the name of its Run when it is followed, and its tail is kept in any case", async () => {
+test("output is shown under its Run's name when following, and its tail is always kept", async () => {
   for (const follow of [true, false]) {
     const { watched, display } = await setup(["a"], follow);
     const uid = watched.view().runs[0]?.metadata.uid ?? "";
@@ -147,7 +147,7 @@ test("output is shown under the name of its Run when it is followed, and its tai
   }
 });
 
-test("after the stop no timer is left, and nothing is shown any more", async () => {
+test("stopping leaves no timer and shows nothing more", async () => {
   const { watched, clock, move, display } = await setup(["a"]);
   await move("a", { reason: "NoReadyPods", message: "m" });
   await watched.stop();

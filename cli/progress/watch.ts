@@ -23,16 +23,16 @@ export interface WatchDeps {
 /** A watch on executions, with their latest known state. */
 export interface Watched {
   view(): View;
-  /** Every Run that was seen, children of WorkflowRuns too. */
+  /** Returns every Run that was observed, including the children of WorkflowRuns. */
   runs(): readonly Run[];
   readonly tails: Tails;
-  /** Resolves when everything that is awaited has ended, or was deleted. */
+  /** Resolves when every awaited execution has ended or been deleted. */
   readonly over: Promise<void>;
   /** Records a line of output, and shows it if `follow` is set. */
   take(record: LogRecord): void;
   /** Describes the unfinished runs for a message: `build/test (Running)`, `hello (NoReadyPods: ...)`. */
   unfinished(): string[];
-  /** Nothing is watched any more; `take` still works. */
+  /** Stops watching. `take` still works afterwards. */
   stop(): Promise<void>;
 }
 

@@ -32,7 +32,7 @@ export function parseCopy(from: string, to: string) {
   return { name, source: source.path, target: target.path, upload: source.session === undefined };
 }
 
-/** Copies in the direction that {@link parseCopy} found. @param warn gets a line for each entry that is not copied */
+/** Copies in the direction that {@link parseCopy} determined. @param warn called with a line for each entry that is not copied */
 export async function copy(
   files: CopyFiles,
   session: Sandbox,

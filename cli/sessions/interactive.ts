@@ -7,7 +7,7 @@ import { type ExitCode, exitCodes } from "../exit-codes.ts";
 /** Returns the size of the user's terminal. */
 export const terminalSize = ({ out }: Pick<Environment, "out">) => ({ columns: out.columns(), rows: out.rows() });
 
-/** @throws CliError where there is no terminal to type on */
+/** @throws CliError if there is no interactive terminal */
 export function requireTerminal({ input, out, invokedAs }: Environment): void {
   if (input.isTerminal && out.isTerminal) return;
   throw new CliError("an interactive shell requires a terminal", {
@@ -50,7 +50,7 @@ export async function attachTerminal(command: SessionCommand, env: Environment):
   }
 }
 
-/** Shows what a command prints until it ends; Ctrl-C ends it. */
+/** Shows a command's output until it exits. Ctrl-C terminates the command. */
 export async function follow(command: SessionCommand, env: Environment, withInput: boolean): Promise<ExitCode> {
   const stopListening = whenInterrupted(env, () => command.cancel());
   const input = withInput ? env.input.open(false) : undefined;
@@ -75,7 +75,7 @@ export async function follow(command: SessionCommand, env: Environment, withInpu
   }
 }
 
-/** Prints the id of a background command once it runs. A command that cannot be started is reported like any other. */
+/** Prints the ID of a background command after it starts. A failure to start is reported as for any other command. */
 export async function detach(command: SessionCommand, env: Environment): Promise<ExitCode> {
   if (!(await command.started)) return follow(command, env, false);
   env.out.write(`${command.id}\n`);

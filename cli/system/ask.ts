@@ -15,11 +15,11 @@ export function canAsk(): boolean {
   }
 }
 
-/** Asks on the terminal; see `Environment.ask`. */
+/** Prompts on the terminal. See `Environment.ask`. */
 export async function ask(question: string, signal?: AbortSignal): Promise<string | undefined> {
   if (!canAsk() || signal?.aborted) return undefined;
   const lines = createInterface({ input: process.stdin, output: process.stderr });
-  // readline would take Ctrl-C for itself.
+  // readline would otherwise swallow Ctrl-C.
   lines.on("SIGINT", () => process.kill(process.pid, "SIGINT"));
   const closed = new Promise<undefined>((resolve) => lines.once("close", () => resolve(undefined)));
   try {

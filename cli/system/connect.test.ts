@@ -13,7 +13,7 @@ import { systemConnect } from "./connect.ts";
 const authority = makeCertificate("authority");
 let directory: string;
 let server: Server;
-/** The one token that is right. */
+/** The only valid token. */
 let token: string;
 let searchContext: Pick<ClusterSearchContext, "env" | "home" | "tokenDirectory">;
 
@@ -40,7 +40,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true });
 });
 
-/** An API server that has no Runs, for whoever has the token. */
+/** Starts an API server that returns an empty list of Runs to clients with the valid token. */
 function serve({ cert, key }: Certificate): Server {
   return createServer({ cert, key }, (request, response) => {
     const isKnown = request.headers.authorization === `Bearer ${token}`;
@@ -60,7 +60,7 @@ test("a kubeconfig with invalid YAML is reported with the position of the error"
   );
 });
 
-test("in a Pod: its service account over TLS, in its namespace, with the token as it is now", async () => {
+test("in a Pod, it uses TLS, the Pod's namespace and the current service account token", async () => {
   const { client, namespace, close } = await systemConnect({}, searchContext);
   expect(namespace).toBe("team-a");
   expect((await client.of(runs).list({ namespace })).items).toEqual([]);
@@ -100,6 +100,6 @@ test("a kubeconfig in the home directory takes precedence over the service accou
   await close();
 });
 
-test("without any of them the error says how to name a cluster", async () => {
+test("without any configuration, the error explains how to select a cluster", async () => {
   await expect(systemConnect({}, { ...searchContext, env: {} })).rejects.toThrow("no cluster is configured");
 });

@@ -4,7 +4,7 @@ import { lstat, mkdir, open, readdir, realpath, rename, rm, stat } from "node:fs
 import { dirname, join } from "node:path";
 import type { CopyFiles } from "../environment.ts";
 
-/** Returns undefined if the path leads nowhere. */
+/** Returns undefined if the path does not exist. */
 function found(info: Promise<Stats>): Promise<Stats | undefined> {
   return info.catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT" || error.code === "ELOOP") return undefined;

@@ -24,7 +24,7 @@ export async function exitAfterInterrupt(code: ExitCode): Promise<never> {
   return process.exit(code);
 }
 
-/** Resolves when the output has been written. A pipe takes only so much at once, and the rest waits for its reader. */
+/** Resolves when the output has been written. A pipe has a limited buffer, so the rest has to wait for the reader. */
 export async function flushOutput(): Promise<void> {
   const flush = (stream: NodeJS.WriteStream) =>
     stream.writableLength === 0 ? undefined : new Promise((resolve) => stream.write("", resolve));

@@ -43,7 +43,7 @@ export const systemFiles: InputFiles = {
       await rename(fetched, directory);
       return `${directory}${path}`;
     } catch {
-      // No network, no such action, or another process was first.
+      // The network is unavailable, the action does not exist, or another process fetched it first.
       await rm(fetched, { recursive: true, force: true });
       return (await stat(directory).catch(() => undefined)) && `${directory}${path}`;
     }

@@ -34,7 +34,7 @@ export function watchInterrupts(): Interrupts {
   let last: { readonly why: string; readonly at: number } | undefined;
   const exit = () => void exitAfterInterrupt(exitCodes.interrupted);
 
-  /** @returns false for an echo */
+  /** @returns false if the signal is a duplicate */
   const interrupt = (why: string): boolean => {
     const now = performance.now();
     if (last?.why === why && now - last.at < echoMs) return false;

@@ -4,9 +4,9 @@ import { createLogger } from "#kube/system.ts";
 import type { LogFile } from "../environment.ts";
 
 /**
- * The log of the components of a cluster, kept in a file.
+ * Opens the log file for a cluster's components.
  *
- * @param verbose whether it goes to standard error, too
+ * @param verbose whether to also write the log to standard error
  */
 export function openLogFile(path: string, verbose: boolean): LogFile {
   const file = openSync(path, "a", 0o600);

@@ -7,7 +7,7 @@ import { directoryError } from "../local/directory-error.ts";
  * Creates a directory and any missing parents, readable only by their owner.
  *
  * @returns its real path
- * @throws CliError when it cannot be made, or cannot be used
+ * @throws CliError if it cannot be created or used
  */
 export async function makeDirectory(path: string): Promise<string> {
   try {
@@ -20,7 +20,7 @@ export async function makeDirectory(path: string): Promise<string> {
   }
 }
 
-/** The directories of a path that do not exist, the uppermost first. */
+/** Returns the missing directories of a path, outermost first. */
 async function missingOf(path: string): Promise<readonly string[]> {
   const missing: string[] = [];
   for (let at = path; !(await exists(at)); at = dirname(at)) missing.unshift(at);

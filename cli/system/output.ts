@@ -6,9 +6,10 @@ const commonColumns = 80;
 const commonRows = 24;
 
 /**
- * A stream of this process.
+ * Wraps an output stream of this process.
  *
- * @param env variables of this process: NO_COLOR and FORCE_COLOR (https://no-color.org, https://force-color.org), TERM
+ * @param env the environment, which is checked for NO_COLOR and FORCE_COLOR (https://no-color.org, https://force-color.org), and
+ * for TERM
  */
 export function systemOutput(stream: WriteStream, env: Readonly<Record<string, string | undefined>>): Output {
   const isTerminal = stream.isTTY === true && env.TERM !== "dumb";

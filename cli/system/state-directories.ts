@@ -35,7 +35,7 @@ export const systemStateDirectories: StateDirectories = {
       try {
         rmSync(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 });
       } catch {
-        // Processes of Pods that are just ending may still write into it.
+        // Processes of terminating Pods may still be writing to the directory.
         process.stderr.write(`krt: ${path} could not be removed\n`);
       }
     };

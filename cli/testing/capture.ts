@@ -1,6 +1,6 @@
 import type { Output } from "../environment.ts";
 
-/** A stream whose text is kept. */
+/** A stream that records its output. */
 export class Capture implements Output {
   text = "";
   isTerminal: boolean;
@@ -37,12 +37,12 @@ export class Capture implements Output {
     for (const listener of this.#resize) listener();
   }
 
-  /** How many wait to be told of a new size. */
+  /** The number of resize listeners. */
   get listeners(): number {
     return this.#resize.size;
   }
 
-  /** Lines since the last call. */
+  /** Returns the lines written since the last call. */
   take(): string[] {
     const lines = this.text.split("\n");
     this.text = "";

@@ -4,7 +4,7 @@ import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import type { Environment, InputFiles } from "../environment.ts";
 import { Capture } from "./capture.ts";
 
-/** Files by path; a path that ends with `/` is a directory. */
+/** Creates fake files, keyed by path. A path that ends with `/` is a directory. */
 export function fakeFiles(files: Readonly<Record<string, string | Uint8Array>>, input = ""): InputFiles {
   const missing = (path: string) => Object.assign(new Error(`no such file: ${path}`), { code: "ENOENT" });
   return {
@@ -27,7 +27,7 @@ export function fakeFiles(files: Readonly<Record<string, string | Uint8Array>>, 
   };
 }
 
-/** An environment without a world: nothing can be started in it. */
+/** Creates a fake environment that cannot start anything. */
 export function fakeEnvironment(files: InputFiles = fakeFiles({})) {
   const out = new Capture();
   const err = new Capture();

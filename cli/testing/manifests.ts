@@ -2,7 +2,7 @@ import { type Manifest, toManifest } from "../manifests/manifest.ts";
 import { parseManifests } from "../manifests/parse.ts";
 import { formatProblems, ManifestError } from "../manifests/problem.ts";
 
-/** The manifests of a text that has no mistakes in it. */
+/** Parses manifests from text that is known to be valid. */
 export function manifestsOf(text: string, file = "f.yaml"): Manifest[] {
   const { documents, problems } = parseManifests(file, text);
   if (problems.length > 0) throw new ManifestError(problems);
@@ -13,12 +13,12 @@ export function manifestsOf(text: string, file = "f.yaml"): Manifest[] {
   });
 }
 
-/** The lines about what is wrong, or the error itself when it is another one. */
+/** Returns the lines that describe the problems. Any other error is passed on as it is. */
 export function problemLines(error: unknown): readonly string[] | unknown {
   return error instanceof ManifestError ? formatProblems(error.problems) : error;
 }
 
-/** The problems that some work ends with; none when it succeeds. */
+/** Returns the problems that `work` fails with, or none if it succeeds. */
 export async function problemsOf(work: () => unknown): Promise<readonly string[] | unknown> {
   try {
     await work();
@@ -66,5 +66,5 @@ metadata: {name: ci-1}
 spec: {workflowRef: {name: ci}}
 `;
 
-/** One text of several documents. */
+/** Joins several documents into one string. */
 export const joined = (...documents: readonly string[]): string => documents.join("---\n");

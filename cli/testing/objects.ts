@@ -3,7 +3,7 @@ import type { JobStatus, WorkflowRun, WorkflowRunStatus } from "#api/kinds/workf
 import { labels } from "#api/labels.ts";
 import { timestamp } from "#api/time.ts";
 
-/** Wall clock at second 0 of the tests. */
+/** The wall-clock time at which the tests start. */
 export const start = Date.parse("2026-01-01T00:00:00Z");
 
 export const at = (seconds: number): string => timestamp(start + seconds * 1000);

@@ -1,4 +1,4 @@
-/** A terminal that knows the few sequences that are drawn with: what a person would see of some output. */
+/** A minimal terminal emulator that supports the sequences that krt draws with. It shows what a user would see. */
 export class Terminal {
   readonly #lines: string[] = [""];
   #row = 0;
@@ -14,7 +14,7 @@ export class Terminal {
     for (const [token] of text.matchAll(/\u001b\[[\d;]*[A-Za-z]|[\s\S]/gu)) this.#take(token);
   }
 
-  /** The lines, without those at the end that are empty. */
+  /** The lines, without trailing empty lines. */
   get lines(): string[] {
     const last = this.#lines.findLastIndex((line) => line.trimEnd() !== "");
     return this.#lines.slice(0, last + 1).map((line) => line.trimEnd());

@@ -6,14 +6,14 @@ import { readText } from "../read-file.ts";
 
 const web = fileURLToPath(new URL("../web", import.meta.url));
 
-/** Files that are taken as they are. */
+/** Files that are copied unchanged. */
 const otherFiles = ["style.css", "icon.svg"];
 
 /** The page, ready to be served. */
 export interface BuiltPage {
-  /** Texts by their path in the URL, e.g. `/index.html`. */
+  /** File contents by URL path, e.g. `/index.html`. */
   readonly files: readonly (readonly [path: string, text: string])[];
-  /** Paths of all modules that are in it. */
+  /** The paths of all bundled modules. */
   readonly modules: readonly string[];
 }
 
@@ -63,5 +63,5 @@ async function readWithImports(name: string): Promise<string> {
   return (await Promise.all(parts.map((part, at) => (at % 2 === 1 ? readText(join(web, part)) : part)))).join("");
 }
 
-/** Browsers keep files for ever: their names change with what they hold. */
+/** Browsers cache these files forever, so their names change with their contents. */
 const digest = (text: string) => createHash("sha256").update(text).digest("hex").slice(0, 8);

@@ -13,9 +13,9 @@ interface Ports {
   readonly random: Random;
 }
 
-/** What people do with WorkflowRuns, as WorkflowActions. */
+/** Adds the routes that act on WorkflowRuns by creating WorkflowActions. */
 export function addActionRoutes(app: FastifyInstance, callerOf: CallerOf, { clock, random }: Ports): void {
-  /** Only what the caller may do is offered. */
+  /** The page offers only the actions that the caller is allowed to perform. */
   app.get<{ Params: { namespace: string } }>("/api/rights/:namespace", async (request): Promise<Permissions> => {
     const { client } = await callerOf(request);
     const { namespace } = request.params;
@@ -51,6 +51,6 @@ function actionIn(body: unknown): Pick<ActionRequest, "action" | "parameters"> {
     const message = `action must be one of ${workflowActionVerbs.join(", ")}`;
     throw new StatusError(failure(400, "BadRequest", message));
   }
-  // What the parameters are is for the API server to judge: it refuses unknown fields by name.
+  // The API server validates the parameters, and rejects unknown fields by name.
   return { action: action as WorkflowActionVerb, ...(parameters && { parameters }) };
 }

@@ -33,7 +33,7 @@ export function addArtifactRoutes(
     const entry = await entryOf(client, request.params);
     const permissions = await permissionsInUse(client, request.params);
     const body = new PassThrough();
-    // Whoever waits for it is told by the answer; afterwards the connection just ends.
+    // An error before the download starts is reported in the response. After that, the connection is simply closed.
     body.on("error", () => {});
     const first = Promise.withResolvers<void>();
     const fail = (error: Error) => {
@@ -55,16 +55,19 @@ export function addArtifactRoutes(
       reply
         .header("content-length", sizeBytes)
         .header("content-disposition", `attachment; filename*=UTF-8''${encodeURIComponent(fileName)}`)
-        // Otherwise nginx would read ahead, and go on sending after the download was ended.
+        // Otherwise nginx would read ahead, and keep sending after the download was aborted.
         .header("x-accel-buffering", "no")
-        // Whatever it is, it is no page of ours.
+        // Never let the browser treat an artifact as a console page.
         .type("application/octet-stream")
         .send(body)
     );
   });
 }
 
-/** Which verb port forwarding needs depends on the version of Kubernetes, so the download keeps requiring those that the user has now. */
+/**
+ * The verb that port forwarding needs depends on the Kubernetes version, so the download keeps requiring the verbs that the user
+ * has now.
+ */
 async function permissionsInUse(
   client: Client,
   { resource, namespace, name }: ArtifactPath,
@@ -105,8 +108,8 @@ async function entryOf(client: Client, { resource, namespace, name, "*": path }:
 const notFound = (message: string) => new StatusError(failure(404, "NotFound", message));
 
 /**
- * A "file" that goes to whoever downloads it. Its last part is held back until the digest is verified: browsers then know a wrong
- * one as a broken download.
+ * A "file" that streams to the client. The last chunk is held back until the digest is verified, so browsers report a corrupt
+ * artifact as a failed download.
  */
 function oneStream(body: PassThrough, onBegin: () => void): DownloadFiles {
   let held: Uint8Array | undefined;

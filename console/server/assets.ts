@@ -7,7 +7,7 @@ export interface Asset {
   readonly gzip?: Buffer;
 }
 
-/** Files by their path in the URL, e.g. `/index.html`. */
+/** Files by URL path, e.g. `/index.html`. */
 export type Assets = ReadonlyMap<string, Asset>;
 
 const types: Readonly<Record<string, string>> = {
@@ -18,7 +18,7 @@ const types: Readonly<Record<string, string>> = {
   json: "application/json",
 };
 
-/** The files as they are served: compressed once, at the start. */
+/** Prepares the files for serving. They are compressed once, at startup. */
 export function assetsOf(files: Iterable<readonly [path: string, text: string]>): Assets {
   return new Map(Array.from(files, ([path, text]) => [path, assetOf(path, text)]));
 }

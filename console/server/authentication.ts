@@ -14,7 +14,7 @@ export interface Caller extends ClusterAccess {
 /** Authenticates a request. @throws StatusError 401 without a valid login */
 export type CallerOf = (request: Pick<FastifyRequest, "headers">) => Promise<Caller>;
 
-/** Authenticates each request once, however often it is asked. */
+/** Authenticates each request only once, however often it is called. */
 export function authenticator(cookies: LoginCookies, door: Authenticator, clock: Clock): CallerOf {
   const callers = new WeakMap<object, Promise<Caller>>();
   const authenticate: CallerOf = async ({ headers }) => {
@@ -36,7 +36,7 @@ export function tokenExpired({ refreshAt }: Login): StatusError {
   return new StatusError(failure(401, reason, "your token has expired; log in again"));
 }
 
-/** Calls `end` once, later: at `deadline`, or when the caller's connections to the cluster are closed. */
+/** Calls `end` once, asynchronously, at `deadline` or when the caller's connections to the cluster are closed. */
 export function whenAccessEnds({ closed }: ClusterAccess, deadline: number, clock: Clock, end: () => void): Cancel {
   const cancel = () => {
     cancelTimer();

@@ -16,7 +16,7 @@ test("authorization parameters cannot replace those of the console", () => {
   );
 });
 
-test("an issuer is https and has a client", () => {
+test("an issuer must use https and requires a client ID", () => {
   const issuer = "--oidc-issuer-url=https://id.test/dex";
   expect(parseFlags([...needed, issuer, "--oidc-client-id=console"]).oidc).toEqual({
     issuer: new URL("https://id.test/dex"),

@@ -10,11 +10,11 @@ import {
 const component = "console";
 
 export interface ConsoleFlags extends ServingFlags {
-  /** File with 32 bytes that all replicas have: by them they read each other's logins. */
+  /** A file with a 32-byte key that all replicas share, so that they can read each other's logins. */
   readonly sessionKeyFile: string;
-  /** PEM of the authority of the API server; default those of Node. */
+  /** A PEM file with the API server's CA. Defaults to Node's CAs. */
   readonly caFile: string | undefined;
-  /** Login by OpenID Connect; absent: by a token only. */
+  /** The OpenID Connect settings. If absent, users can log in only with a token. */
   readonly oidc: OidcFlags | undefined;
 }
 
@@ -26,7 +26,7 @@ export interface OidcFlags {
   readonly scopes: readonly string[];
   /** Additional parameters of the authorization request. */
   readonly authParams: Readonly<Record<string, string>> | undefined;
-  /** PEM of the authority of the issuer; default those of Node. */
+  /** A PEM file with the issuer's CA. Defaults to Node's CAs. */
   readonly caFile: string | undefined;
 }
 
@@ -39,7 +39,7 @@ const oidcFlagNames = [
   "oidc-ca-file",
 ] as const;
 
-/** The command line of the console, as the chart writes it. */
+/** Parses the console's command line, which the Helm chart generates. */
 export function parseFlags(args: readonly string[]): ConsoleFlags {
   const values = parseStrings(component, [...servingFlagNames, "session-key-file", "ca-file", ...oidcFlagNames], args);
   return {

@@ -21,19 +21,19 @@ import type { SharedWatches } from "./shared-watches.ts";
 
 /** One page that is open in a browser. */
 export interface Page {
-  /** Resolves when there is room for more. */
+  /** Resolves when the connection can accept more data. */
   send(text: string): Promise<void>;
   /** Closes the WebSocket, and ends the conversation without waiting for the page. */
   close(code: number, reason: string): void;
 }
 
-/** What one page may follow at a time. */
+/** The maximum number of topics that one page can follow at a time. */
 const maxTopics = 64;
 
-/** Log records in one message. */
+/** The maximum number of log records in one message. */
 const maxBatch = 1000;
 
-/** Records that come within this time are sent together, in milliseconds. */
+/** Records that arrive within this many milliseconds are sent together. */
 const gatherMs = 30;
 
 export interface LiveDeps {
@@ -45,7 +45,7 @@ export interface LiveDeps {
   readonly logger: Logger;
 }
 
-/** Answers what one page asks for, over one connection: browsers open only six to a host. */
+/** Serves all of one page's subscriptions over a single connection, because browsers open only six connections per host. */
 export class Live {
   readonly #page: Page;
   readonly #deps: LiveDeps;
@@ -147,7 +147,7 @@ export class Live {
     try {
       for await (const item of stream) {
         batch.push(item);
-        // A page that is slow holds up the reading of the log, and nothing piles up here.
+        // A slow page applies backpressure to the log reader, so records do not pile up here.
         if (batch.length >= maxBatch) await flush();
         else cancel ??= clock.after(gatherMs, () => void flush());
       }
@@ -164,7 +164,7 @@ export class Live {
   }
 }
 
-/** Why something failed, as a Status. */
+/** Converts an error to a Status. */
 export function statusOf(error: unknown): ApiStatus {
   if (error instanceof StatusError) return error.status;
   return failure(503, "ServiceUnavailable", errorMessage(error));

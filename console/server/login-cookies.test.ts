@@ -21,7 +21,7 @@ const loginWith = (secret: string, id = "1"): Login => ({
 });
 const randomText = (bytes: number) => randomBytes(bytes).toString("base64url");
 
-/** What the browser sends back. */
+/** Returns the cookies that the browser sends back. */
 const sent = ({ header, overflow }: StoredLogin) =>
   [header.split(";")[0], ...overflow.map(({ name, value }) => `${name}=${value}`)].join("; ");
 

@@ -82,7 +82,7 @@ export class LoginCookies {
     return { header: cookie(await seal(key, identity)), overflow: overflow.flat() };
   }
 
-  /** The login in a Cookie header, or undefined if there is no valid login. */
+  /** Returns the login in a Cookie header, or undefined if there is no valid login. */
   async read(cookies: string | undefined): Promise<Login | undefined> {
     const main = await this.#unseal<Claims>(cookies, [this.#name()], "session");
     if (main === undefined) return undefined;
@@ -91,7 +91,7 @@ export class LoginCookies {
     return secret === undefined ? undefined : { ...identityOf(main), secret, refreshAt: claims?.refreshAt };
   }
 
-  /** The refresh token in the Cookie header of a request to refresh the token. */
+  /** Returns the refresh token from the Cookie header of a refresh request. */
   async readRefreshToken(
     cookies: string | undefined,
   ): Promise<{ readonly identity: LoginIdentity; readonly refreshToken: string } | undefined> {

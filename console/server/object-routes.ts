@@ -15,7 +15,7 @@ interface ObjectPath {
   readonly name: string;
 }
 
-/** What is read once: the plan of a workflow, an object as YAML, and the statecharts. */
+/** Adds the routes for one-time reads: the plan of a workflow, an object as YAML, and the statecharts. */
 export function addObjectRoutes(app: FastifyInstance, callerOf: CallerOf): void {
   app.get<{ Params: { namespace: string; name: string } }>("/api/plan/:namespace/:name", async (request) => {
     const { client } = await callerOf(request);
@@ -36,7 +36,7 @@ export function addObjectRoutes(app: FastifyInstance, callerOf: CallerOf): void 
     const type = resourceOf(resource as Watchable);
     const { metadata: all, ...rest } = await client.of(type).get({ namespace, name });
     const { managedFields: _, ...metadata } = all as typeof all & { managedFields?: unknown };
-    // In the order in which people write manifests.
+    // Use the conventional field order of manifests.
     const object = { apiVersion: apiVersionOf(type), kind: type.kind, metadata, ...rest };
     return reply.type("text/plain; charset=utf-8").send(stringify(object));
   });

@@ -9,21 +9,21 @@ import { type Console, serveConsole } from "./server.ts";
 import type { Introduction } from "./session-routes.ts";
 
 export interface OwnConsoleOptions extends Introduction {
-  /** With the rights of the person who starts it. */
+  /** A client with the permissions of the user who starts the console. */
   readonly client: Client;
   readonly clock: Clock;
   readonly random: Random;
 }
 
 export interface OwnConsole extends Console {
-  /** Leads in; whoever has it is let in. */
+  /** The login link. Anyone who has it can use the console. */
   readonly link: string;
 }
 
 /**
- * A console for the person who starts it, on 127.0.0.1.
+ * Starts a single-user console on 127.0.0.1.
  *
- * @param orOther whether another port will do when this one is taken
+ * @param orOther whether to use another port if this one is taken
  */
 export async function ownConsole(options: OwnConsoleOptions, port: number, orOther: boolean): Promise<OwnConsole> {
   const key = randomBytes(24).toString("base64url");

@@ -4,14 +4,14 @@ import { requireIntent, requireLocalHost, requireSameOrigin } from "./page-rules
 
 const host = "localhost:5787";
 
-test("a console without TLS answers to names of this machine only", () => {
+test("a console without TLS accepts only local host names", () => {
   for (const name of ["localhost", "localhost:5787", "127.0.0.1:1", "[::1]:80"]) requireLocalHost({ host: name });
   for (const name of ["console.test", "localhost.test", "127.0.0.1.test:80", ""]) {
     expect(() => requireLocalHost({ host: name })).toThrow("only accepts requests for localhost");
   }
 });
 
-test("only its own pages are listened to", () => {
+test("requests from other origins are rejected", () => {
   requireSameOrigin({ host, origin: `http://${host}` });
   requireSameOrigin({ host: "console.test:443", origin: "https://console.test" });
   requireSameOrigin({ host, "sec-fetch-site": "same-origin" });
@@ -20,7 +20,7 @@ test("only its own pages are listened to", () => {
   }
 });
 
-test("changes need a header that forms cannot send", () => {
+test("mutating requests need a header that forms cannot send", () => {
   const origin = `http://${host}`;
   requireIntent({ host, origin, [intentHeader]: "1" });
   expect(() => requireIntent({ host, origin })).toThrow(`the header ${intentHeader} is missing`);

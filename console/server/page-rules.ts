@@ -1,14 +1,14 @@
-/** What browsers are told about the console's pages, and what of their requests is believed. */
+/** The security headers of the console's pages, and the checks on requests from browsers. */
 import { failure, StatusError } from "#kube/transport.ts";
 import { intentHeader } from "../protocol.ts";
 
-/** Headers of a request, with names in small letters. */
+/** Request headers, with lowercase names. */
 type RequestHeaders = Readonly<Record<string, string | string[] | undefined>> & {
   readonly host?: string | undefined;
   readonly origin?: string | undefined;
 };
 
-/** Only what the console itself serves runs or is loaded; nobody puts it into a frame. */
+/** Pages can load and run only what the console itself serves, and cannot be embedded in a frame. */
 const policy = [
   "default-src 'none'",
   "script-src 'self'",
@@ -23,7 +23,7 @@ const policy = [
   "trusted-types 'none'",
 ].join("; ");
 
-/** Headers of every answer. */
+/** Headers that are set on every response. */
 export const securityHeaders: Readonly<Record<string, string>> = {
   "content-security-policy": policy,
   "x-content-type-options": "nosniff",
@@ -37,7 +37,8 @@ export const securityHeaders: Readonly<Record<string, string>> = {
 const local = /^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/i;
 
 /**
- * A console without TLS is for this machine only. A page of another site that has its name lead here is known by that name.
+ * A console without TLS serves only this machine. If another site points its DNS name at this machine, the Host header reveals
+ * it.
  *
  * @throws StatusError 421 for another host
  */
@@ -45,7 +46,7 @@ export function requireLocalHost({ host = "" }: RequestHeaders): void {
   if (!local.test(host)) throw refuse(421, `this console only accepts requests for localhost, not for ${host}`);
 }
 
-/** @throws StatusError 403 when a page of another site has sent it, or may have */
+/** @throws StatusError 403 if the request came, or may have come, from another site */
 export function requireSameOrigin(headers: RequestHeaders): void {
   const { origin, host } = headers;
   // A proxy may add the default port to the host, and browsers omit it from the origin.
@@ -55,7 +56,7 @@ export function requireSameOrigin(headers: RequestHeaders): void {
   throw refuse(403, "the request comes from another site");
 }
 
-/** The same for requests that change something, which also need a header that other sites cannot send. */
+/** Checks the origin of a mutating request, and also requires a header that other sites cannot send. */
 export function requireIntent(headers: RequestHeaders): void {
   requireSameOrigin(headers);
   if (headers[intentHeader] === undefined) throw refuse(403, `the header ${intentHeader} is missing`);

@@ -14,7 +14,7 @@ function holder(answer: (request: ApiRequest) => Promise<unknown>) {
   return { transport, errors, refused: (error: StatusError) => errors.push(error) };
 }
 
-test("requests go on with the rights of another when one goes, and what was open with theirs is closed", async () => {
+test("when a viewer leaves, its open requests are closed and new ones use another viewer's permissions", async () => {
   const relay = new Relay();
   const signals: (AbortSignal | undefined)[] = [];
   const first = holder(async ({ signal }) => signals.push(signal) && "first");
@@ -29,7 +29,7 @@ test("requests go on with the rights of another when one goes, and what was open
   await expect(relay.request(asked)).rejects.toThrow(TransportError);
 });
 
-test("whoever is refused is told, and nobody else", async () => {
+test("only the viewer whose request was rejected is notified", async () => {
   const relay = new Relay();
   const denied = new StatusError(failure(403, "Forbidden", "no"));
   const first = holder(() => Promise.reject(denied));

@@ -4,7 +4,7 @@ import { StatusError, TransportError } from "#kube/transport.ts";
 /** A viewer whose permissions can be used for a shared watch. */
 export interface Holder {
   readonly transport: Transport;
-  /** Told when the cluster refuses a request that was made with these rights. */
+  /** Called when the cluster rejects a request that was made with this viewer's permissions. */
   refused(error: StatusError): void;
 }
 
@@ -14,7 +14,7 @@ export interface Holder {
  */
 export class Relay implements Transport {
   readonly #holders = new Set<Holder>();
-  /** Ends what was opened with the rights of a holder. */
+  /** Aborts the requests that were opened with each holder's permissions. */
   readonly #open = new Map<Holder, AbortController>();
 
   add(holder: Holder): void {

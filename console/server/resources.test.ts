@@ -8,7 +8,7 @@ const run = (jobs: NonNullable<WorkflowRunStatus["jobs"]>): WorkflowRun => ({
   status: { phase: "Running", outputs: { large: "text" }, jobs },
 });
 
-test("lists have of a run neither jobs nor outputs", () => {
+test("lists omit the jobs and outputs of a run", () => {
   expect(shown("workflowruns", run({ one: { phase: "Running", steps: [{ name: "x", phase: "Running" }] } }))).toEqual({
     metadata: { uid: "uid", name: "a", namespace: "b" },
     spec: {},
@@ -16,7 +16,7 @@ test("lists have of a run neither jobs nor outputs", () => {
   });
 });
 
-test("but gates that wait, so that somebody finds them", () => {
+test("lists keep waiting gates, so that users can find them", () => {
   const steps = [
     { name: "before", phase: "Succeeded" as const, outputs: { a: "b" } },
     { name: "ask", phase: "Suspended" as const, message: "Go on?", startTime: "2026-01-01T00:00:00Z" },

@@ -49,7 +49,9 @@ export function shown(resource: Watchable, object: KubeObject): KubeObject {
   return object;
 }
 
-/** Of all jobs only the gates that wait, as `{ jobs }`; undefined when none does. Somebody has to find them. */
+/**
+ * Returns only the waiting gates, as `{ jobs }`, so that users can find them in a list. Returns undefined if no gate is waiting.
+ */
 function openGates(jobs: NonNullable<WorkflowRunStatus["jobs"]>): Pick<WorkflowRunStatus, "jobs"> | undefined {
   const isOpen = ({ phase }: { readonly phase: string }) => phase === "Suspended";
   const open = Object.entries(jobs).flatMap(([id, { phase, steps = [] }]) => {

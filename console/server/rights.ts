@@ -27,14 +27,14 @@ const accessReviews: ResourceType<AccessReview> = {
   namespaced: false,
 };
 
-/** Whether the cluster lets the caller do something. Everybody who is logged in may ask that about themselves. */
+/** Whether the cluster allows the caller to do something. Every authenticated user can check their own permissions. */
 export async function mayCaller(client: Client, permission: ResourceAttributes): Promise<boolean> {
-  // It has no name, and is not kept.
+  // A review has no name and is not stored.
   const review = { metadata: {} as ObjectMeta, spec: { resourceAttributes: permission } };
   return (await client.of(accessReviews).create(review)).status?.allowed === true;
 }
 
-/** @throws StatusError 403, in the words of the API server, when the caller may not do all of it */
+/** @throws StatusError 403, worded like the API server's error, if the caller lacks any of the permissions */
 export async function requirePermissions(client: Client, permissions: readonly ResourceAttributes[]): Promise<void> {
   const denied = await firstDenied(client, permissions);
   if (denied !== undefined)

@@ -32,15 +32,15 @@ declare module "fastify" {
 }
 
 export interface ConsoleOptions extends Introduction {
-  /** 0 takes a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly host: string;
   readonly door: Authenticator;
-  /** Encrypts who is logged in; 32 bytes. */
+  /** The 32-byte key that encrypts logins. */
   readonly key: Uint8Array;
   /** Serves over TLS. Without it only this machine is served. */
   readonly tls?: KeyPair;
-  /** Another way to log in than to paste a token. */
+  /** An alternative to logging in by pasting a token. */
   readonly singleSignOn: SingleSignOn | undefined;
   readonly assets: Assets;
   readonly clock: Clock;
@@ -50,17 +50,17 @@ export interface ConsoleOptions extends Introduction {
 
 export interface Console {
   readonly port: number;
-  /** Open pages, and upstream watches for all of them. */
+  /** Returns the number of open pages and the number of upstream watches that serve them. */
   readonly stats: () => { readonly pages: number; readonly watches: number };
-  /** New connections are made with this pair. */
+  /** Uses this key pair for new connections. */
   useKeyPair(pair: KeyPair): void;
   close(): Promise<void>;
 }
 
-/** As much as a person types: the inputs of a Workflow. */
+/** Enough for anything that a user types, such as the inputs of a Workflow. */
 const maxBodyBytes = 256 * 1024;
 
-/** Each page has one that stays, and a few for its files. */
+/** Each page has one long-lived connection, and a few more for its files. */
 const maxConnections = 2000;
 
 /** Serves the console's page and its API. Every request to the cluster uses the viewer's permissions. */
@@ -72,7 +72,7 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
     forceCloseConnections: true,
     bodyLimit: maxBodyBytes,
     exposeHeadRoutes: false,
-    // The longest name of an object; the default is 100.
+    // The maximum length of an object's name. The default is 100.
     routerOptions: { maxParamLength: 253 },
     keepAliveTimeout: keepAliveMs,
     requestTimeout: serverTimeouts.requestTimeout,
@@ -151,7 +151,7 @@ function refusalOf(error: unknown): Refusal {
   return statusOf(error);
 }
 
-/** Files of the page; every other path is a view of it. */
+/** Serves the page's files. Any other path is a client-side route of the page. */
 function servePage(request: FastifyRequest, reply: FastifyReply, assets: Assets): FastifyReply {
   const path = request.url.split("?")[0] ?? "/";
   const file = assets.get(path);

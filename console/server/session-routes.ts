@@ -25,7 +25,7 @@ interface Deps extends Introduction {
 /** The token is in the body, so anyone can send this much. It is bounded by the limit on connections. */
 const maxLoginBytes = 48 * 1024;
 
-/** Logging in and out, and who is logged in. */
+/** Adds the routes for logging in, logging out and getting the current user. */
 export function addSessionRoutes(app: FastifyInstance, deps: Deps): void {
   const { door, cookies, callerOf, clock, random, server, namespace } = deps;
   const anonymous = { config: { anonymous: true }, bodyLimit: maxLoginBytes };

@@ -21,7 +21,7 @@ beforeEach(() => {
   watches = new SharedWatches({ clock, random: seededRandom(1), logger: silentLogger });
 });
 
-/** Somebody who looks: what they were told, and whether they may look. */
+/** A fake viewer that records its messages and has configurable access. */
 class Viewer {
   allowed = true;
   isThrottled = false;
@@ -51,7 +51,7 @@ class Viewer {
     return watches.join(this.client, selection, (changes) => this.told.push(changes));
   }
 
-  /** Resolves when they have been told of a Run. */
+  /** Resolves when the viewer has received the named Run. */
   async hears(name: string): Promise<void> {
     const isThere = () => {
       clock.advance(50);
@@ -73,7 +73,7 @@ const create = (name: string) =>
     .of(runs)
     .create({ metadata: { name, namespace: "default" }, spec: { runtime: "bash" } });
 
-test("all who may see the same share one watch; who may not see it hears nothing", async () => {
+test("authorized viewers of a selection share one watch, and others receive nothing", async () => {
   await create("before");
   const [ann, bob, eve] = [new Viewer(), new Viewer(), new Viewer()];
   eve.allowed = false;
@@ -98,7 +98,7 @@ test("the first list succeeds without a retry", async () => {
   watches.close();
 });
 
-test("the watch goes on with the rights of another when the one goes by whose rights it was open", async () => {
+test("the watch switches to another viewer's permissions when the viewer who opened it leaves", async () => {
   const [ann, bob] = [new Viewer(), new Viewer()];
   const leave = await ann.join();
   await bob.join();
@@ -110,7 +110,7 @@ test("the watch goes on with the rights of another when the one goes by whose ri
   watches.close();
 });
 
-test("whoever loses the right is told so and nothing else, and the others notice nothing", async () => {
+test("a viewer who loses permission receives only an error, and other viewers are unaffected", async () => {
   const [ann, bob] = [new Viewer(), new Viewer()];
   await ann.join();
   await bob.join();
@@ -150,7 +150,7 @@ test("a watch without viewers ends as soon as the cluster rejects the last viewe
   expect(watches.size).toBe(0);
 });
 
-test("when the last one goes the watch stays open for a moment, for whoever comes back", async () => {
+test("the watch stays open briefly after the last viewer leaves, in case one returns", async () => {
   const ann = new Viewer();
   const leave = await ann.join();
   await opened();

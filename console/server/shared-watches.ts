@@ -9,13 +9,13 @@ import { type Holder, Relay } from "./relay.ts";
 import { permissionsFor, resourceOf, shown } from "./resources.ts";
 import { requirePermissions, reviewPeriodically } from "./rights.ts";
 
-/** Changes within this time are told together, in milliseconds. */
+/** Changes within this many milliseconds are sent together. */
 const gatherMs = 50;
 
-/** Objects in one message; a page of the API server has as many. */
+/** The maximum number of objects in one message. It matches the page size of lists from the API server. */
 const pageSize = 500;
 
-/** A watch that nobody looks at is kept so long for whoever comes back, in milliseconds. */
+/** How long a watch without viewers stays open in case a viewer returns, in milliseconds. */
 const lingerMs = 10_000;
 
 export type Changes = Omit<ServerMessage, "id">;
@@ -36,10 +36,10 @@ export class SharedWatches {
   }
 
   /**
-   * Tells a caller of a selection until it is cancelled.
+   * Subscribes a caller to a selection until the subscription is cancelled.
    *
-   * @param tell called with what there is, then with each change; after an `error` with nothing more
-   * @throws StatusError when the caller may not look
+   * @param tell called with the existing objects and then with each change, but never after an `error`
+   * @throws StatusError if the caller lacks permission to watch the selection
    */
   async join(client: Client, selection: Selection, onChanges: (changes: Changes) => void): Promise<Cancel> {
     await requirePermissions(client, permissionsFor(selection));
@@ -58,7 +58,7 @@ export class SharedWatches {
     return this.#watches.get(selectionKey(selection))?.isInterrupted ?? false;
   }
 
-  /** Upstream watches that are open. */
+  /** The number of open upstream watches. */
   get size(): number {
     return this.#watches.size;
   }
@@ -78,7 +78,7 @@ class SharedWatch {
   readonly #ending = new AbortController();
   readonly #informer: Informer<KubeObject>;
   readonly #viewers = new Set<Viewer>();
-  /** The last one who looked: with their rights the watch is kept for a moment. */
+  /** The last viewer, whose permissions keep the watch open for a short time. */
   #last: Holder | undefined;
   #parting: Cancel = () => {};
 
@@ -150,7 +150,7 @@ class SharedWatch {
   }
 }
 
-/** Tells one caller what is in the cache and what changes there, gathered. */
+/** Sends one caller the contents of the cache and then its changes, in batches. */
 class Viewer {
   readonly #onChanges: (changes: Changes) => void;
   readonly #informer: Informer<KubeObject>;

@@ -21,25 +21,25 @@ import {
 import { failure, StatusError } from "#kube/transport.ts";
 
 export interface SingleSignOnOptions {
-  /** The same as that of the API server. */
+  /** Must match the API server's issuer. */
   readonly issuer: URL;
   readonly clientId: string;
   /** Absent for a public client. */
   readonly clientSecret?: string;
-  /** Some issuers tell groups only when they are asked for them. */
+  /** Some issuers include groups only if the scope is requested. */
   readonly scopes: readonly string[];
   /** Additional parameters of the authorization request, such as `prompt`. */
   readonly authParams?: Readonly<Record<string, string>>;
-  /** Trusts the certificate of the issuer. */
+  /** A `fetch` that trusts the issuer's certificate. */
   readonly fetch: CustomFetch;
 }
 
-/** What the browser keeps from the beginning to the end of a login. */
+/** The state that the browser keeps while a login is in progress. */
 export interface PendingLogin {
   readonly state: string;
   readonly nonce: string;
   readonly verifier: string;
-  /** The page that was asked for. */
+  /** The page that the user requested. */
   readonly to: string;
 }
 
@@ -55,7 +55,10 @@ const timeoutSeconds = 30;
 /** One configuration for each client authentication method that may work, in the order in which they are tried. */
 type Candidates = [Configuration, ...Configuration[]];
 
-/** Login by OpenID Connect: authorization code with PKCE. The token that it ends with is one for the API server. */
+/**
+ * Logs users in through OpenID Connect, using the authorization code flow with PKCE. The resulting token is valid for the API
+ * server.
+ */
 export class SingleSignOn {
   readonly #options: SingleSignOnOptions;
   #candidates: Promise<Candidates> | undefined;
@@ -64,7 +67,7 @@ export class SingleSignOn {
     this.#options = options;
   }
 
-  /** @returns where the browser goes, and what it must keep meanwhile */
+  /** @returns the URL to redirect the browser to, and the state that it must keep until it returns */
   async begin(redirect: URL, to: string): Promise<{ readonly url: URL; readonly pending: PendingLogin }> {
     const pending = { state: randomState(), nonce: randomNonce(), verifier: randomPKCECodeVerifier(), to };
     const [configuration] = await this.#discovered();
@@ -81,8 +84,8 @@ export class SingleSignOn {
   }
 
   /**
-   * @param current address to which the issuer has sent the browser
-   * @throws Error when the issuer says no, or the answer is not for this login
+   * @param current the URL to which the issuer redirected the browser
+   * @throws Error if the issuer denies the login, or the response belongs to another login
    */
   async end(current: URL, { state, nonce, verifier }: PendingLogin): Promise<Tokens> {
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier, idTokenExpected: true };

@@ -22,22 +22,19 @@ async function connect(begin: (page: Page) => Conversation): Promise<WebSocket> 
   return socket;
 }
 
-test.each(["a", "ä", "😀"])(
-  "a message of many %s that is not understood ends its connection, and nothing else",
-  async (letter) => {
-    const socket = await connect(() => ({
-      onMessage(text) {
-        throw new RangeError(text);
-      },
-      close() {},
-    }));
-    socket.send(letter.repeat(200));
-    const [code, reason] = await once(socket, "close");
-    expect([code, String(reason)]).toEqual([1007, expect.stringContaining(letter.repeat(20))]);
-  },
-);
+test.each(["a", "ä", "😀"])("an invalid message of many %s closes only its own connection", async (letter) => {
+  const socket = await connect(() => ({
+    onMessage(text) {
+      throw new RangeError(text);
+    },
+    close() {},
+  }));
+  socket.send(letter.repeat(200));
+  const [code, reason] = await once(socket, "close");
+  expect([code, String(reason)]).toEqual([1007, expect.stringContaining(letter.repeat(20))]);
+});
 
-test("a page that reads nothing is let go before changes pile up without end", async () => {
+test("a page that stops reading is disconnected before changes pile up", async () => {
   let isClosed = false;
   const mebibyte = "x".repeat(2 ** 20);
   const socket = await connect((page) => ({

@@ -5,15 +5,18 @@ import { closeReason } from "#kube/web-socket.ts";
 import type { ProtectConnection } from "#process/server-limits.ts";
 import type { Page } from "./live.ts";
 
-/** Largest message from a page in bytes: it asks for things, it sends none. */
+/** The maximum size of a message from a page, in bytes. Pages send only requests, never data. */
 const maxMessageBytes = 64 * 1024;
 
-/** Above this a page counts as slow, in bytes. */
+/** A page is considered slow when more than this many bytes are buffered. */
 const highWaterBytes = 4 * 1024 * 1024;
 
-/** Above this it is let go, and begins anew when it comes back: changes do not wait for a page as logs do. */
+/**
+ * Above this size the page is disconnected, and starts over when it reconnects. Unlike logs, changes cannot wait for a slow
+ * page.
+ */
 const maxWaitingBytes = 128 * 1024 * 1024;
-/** How often a page is asked whether it is still there, in milliseconds; proxies close what is silent for a minute. */
+/** How often a page is pinged, in milliseconds. Proxies close connections that are idle for a minute. */
 const pingMs = 25_000;
 
 export interface Conversation {
@@ -23,15 +26,15 @@ export interface Conversation {
 
 export interface SocketOptions {
   readonly path: string;
-  /** Lets a page in. Rejects with an error that has the HTTP `code` of the refusal. */
+  /** Accepts a page's connection. Rejects with an error whose `code` is the HTTP status to respond with. */
   readonly open: (request: IncomingMessage) => Promise<(page: Page) => Conversation>;
-  /** Called for each page that is let in. */
+  /** Called for each accepted page. */
   readonly protect?: ProtectConnection;
 }
 
 export interface Sockets {
   readonly size: () => number;
-  /** Ends them all. */
+  /** Closes all connections. */
   close(): void;
 }
 

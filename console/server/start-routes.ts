@@ -6,7 +6,7 @@ import { compileInputs, inputValues } from "#workflows/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import type { CallerOf } from "./authentication.ts";
 
-/** Starts Workflows, with inputs as people typed them. */
+/** Adds the route that starts a Workflow with the inputs that the user typed. */
 export function addStartRoutes(app: FastifyInstance, callerOf: CallerOf): void {
   app.post<{ Params: { namespace: string; name: string } }>("/api/start/:namespace/:name", async (request) => {
     const { client } = await callerOf(request);
@@ -22,7 +22,7 @@ export function addStartRoutes(app: FastifyInstance, callerOf: CallerOf): void {
     const given = Object.keys(inputs).map((input) => [input, read.values[input]]);
     const created = await client.of(workflowRuns).create(
       {
-        // The name is the server's to give.
+        // The server generates the name.
         metadata: { namespace, generateName: `${name}-` },
         spec: { workflowRef: { name }, ...(given.length > 0 && { inputs: Object.fromEntries(given) }) },
       },

@@ -59,7 +59,7 @@ function List({ namespace, view }: { readonly namespace?: string; readonly view:
   return <Found key={namespace ?? ""} {...(namespace !== undefined && { namespace })} />;
 }
 
-/** The first page, and what to do with an address that leads nowhere. */
+/** Handles the start page and unknown URLs. */
 function Elsewhere() {
   const { path, route } = useLocation();
   const home = listPath(session.value?.namespace, "workflowruns");

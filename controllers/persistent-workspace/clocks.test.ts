@@ -1,4 +1,4 @@
-/** The end of a Run is written by its agent, the TTL is counted by the controller: their clocks differ. */
+/** The agent records when a Run ends, but the controller measures the TTL, and their clocks can differ. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
@@ -40,7 +40,7 @@ beforeEach(async () => {
 });
 afterEach(() => plane.stop());
 
-/** The Run ends now, by a clock that is wrong by that much. */
+/** Ends the Run now, according to a clock with the given skew. */
 async function endRun(skewMs: number): Promise<void> {
   const one = await plane.client.of(runs).get({ name: "r", namespace });
   const status = { phase: "Cancelled" as const, completionTime: timestamp(plane.clock.now() + skewMs) };
@@ -53,14 +53,14 @@ const status = async () => (await plane.find(persistentWorkspaces, "ws"))?.statu
 const skews = { "an hour ahead": 60 * minute, "an hour behind": -60 * minute, right: 0, "five seconds behind": -5000 };
 
 test.each(Object.entries(skews))(
-  "with the clock of the agent %s the workspace lives for its TTL after the last use",
+  "with the agent's clock %s, the workspace lives for its TTL after the last use",
   async (_, skew) => {
     const ended = plane.clock.now();
     await endRun(skew);
     await plane.elapse(2000);
     const { activeRuns, lastUsedTime } = (await status()) ?? {};
     expect(activeRuns).toBe(0);
-    // The time of the Run where it can be true, else that at which its end was seen.
+    // The Run's completion time is used if it is plausible. Otherwise the time at which the end was observed is used.
     const small = skew <= 0 && skew > -minute;
     expect(parseTime(lastUsedTime)).toBe(small ? ended + skew : ended);
     await plane.elapse(9 * minute);

@@ -15,7 +15,7 @@ beforeEach(async () => {
 });
 afterEach(() => plane.stop());
 
-/** A Runtime with its ReplicaSet, as the pool makes them. */
+/** Creates a Runtime and its ReplicaSet, as the pool controller would. */
 async function pool() {
   const runtime = await plane.create(runtimes, {
     metadata: { name: "bash", namespace },
@@ -75,7 +75,7 @@ async function endRun(name: string) {
   await plane.settle();
 }
 
-/** What the agent does: removes the bytes, then the finalizer. */
+/** Simulates the agent, which removes the files and then the finalizer. */
 async function agentCleansUp() {
   await plane.client.of(persistentWorkspaces).patch({ name: "ws", namespace }, { metadata: { finalizers: [] } });
   await plane.settle();
@@ -98,7 +98,7 @@ test("a workspace waits for a ready Pod, gets its finalizer, and is bound with P
   });
 });
 
-test("a workspace that waits for its Runtime notices when that comes, and when it goes", async () => {
+test("a workspace that is waiting for its Runtime notices when the Runtime is created or deleted", async () => {
   await workspace();
   expect((await read())?.status).toMatchObject({ phase: "Pending", reason: "RuntimeNotFound" });
   const { metadata } = await plane.create(runtimes, {
@@ -112,7 +112,7 @@ test("a workspace that waits for its Runtime notices when that comes, and when i
   expect((await read())?.status).toMatchObject({ phase: "Pending", reason: "RuntimeNotFound" });
 });
 
-test("the finalizer is there before the binding is written, and Released before the deletion is asked for", async () => {
+test("the finalizer is added before binding, and Released is written before deletion is requested", async () => {
   const done: string[] = [];
   plane.api.faults.onRequest = ({ verb, resource, subresource, body }) => {
     if (!resource.startsWith("persistentworkspaces.") || !["patch", "update", "delete"].includes(verb))
@@ -133,7 +133,7 @@ test("the finalizer is there before the binding is written, and Released before 
   ]);
 });
 
-test("Pods that are not ready, drain, are going or have ended are no candidates", async () => {
+test("Pods that are not ready, draining, terminating or finished are not candidates", async () => {
   const set = await pool();
   await pod("not-ready", set, false);
   const draining = await pod("draining", set);
@@ -153,7 +153,7 @@ test("Pods that are not ready, drain, are going or have ended are no candidates"
   expect((await read())?.status).toMatchObject({ phase: "Bound", boundPod: "good" });
 });
 
-test("a Pod that only carries the label belongs to no pool and binds nothing", async () => {
+test("a Pod that only has the label is not part of a pool and is never bound", async () => {
   await pool();
   await workspace();
   await pod("forged");
@@ -161,7 +161,7 @@ test("a Pod that only carries the label belongs to no pool and binds nothing", a
   expect(await phase()).toBe("Pending");
 });
 
-test("a bound workspace whose Pod is deleted is Lost and gives up its finalizer; a new Pod changes nothing", async () => {
+test("a workspace whose Pod is deleted becomes Lost, drops its finalizer and ignores new Pods", async () => {
   const set = await pool();
   await pod("p", set);
   await workspace();
@@ -174,7 +174,7 @@ test("a bound workspace whose Pod is deleted is Lost and gives up its finalizer;
   expect(await phase()).toBe("Lost");
 });
 
-test("lost with Runs in it, it says when the last of them ended, once, and goes after its TTL without any Pod", async () => {
+test("a Lost workspace records its last Run's end once, and is deleted after its TTL without a Pod", async () => {
   await pod("p", await pool());
   await workspace({ ttlSecondsAfterUnused: 100 });
   await run("r");
@@ -196,7 +196,7 @@ test("lost with Runs in it, it says when the last of them ended, once, and goes 
 });
 
 test.each([{ cleanupPolicy: "Retain" as const, ttlSecondsAfterUnused: 10 }, {}])(
-  "lost with %j it stays, and says so, until somebody deletes it",
+  "a Lost workspace with %j is kept, and reports that, until a user deletes it",
   async (spec) => {
     await pod("p", await pool());
     await workspace(spec);
@@ -206,7 +206,7 @@ test.each([{ cleanupPolicy: "Retain" as const, ttlSecondsAfterUnused: 10 }, {}])
   },
 );
 
-test("unused for its TTL it is Released, its deletion is requested, and the finalizer holds it until the agent is done", async () => {
+test("after its TTL it is Released and deleted, and the finalizer holds it until the agent is done", async () => {
   await pod("p", await pool());
   await workspace({ ttlSecondsAfterUnused: 100 });
   await plane.elapse(99_000);
@@ -220,7 +220,7 @@ test("unused for its TTL it is Released, its deletion is requested, and the fina
   expect(await read()).toBeUndefined();
 });
 
-test("unused from the beginning it has its whole TTL after it was bound, however long it waited for that", async () => {
+test("a workspace that is never used gets its full TTL after binding, however long binding took", async () => {
   const set = await pool();
   await workspace({ ttlSecondsAfterUnused: 100 });
   await plane.elapse(1_000_000);
@@ -234,7 +234,7 @@ test("unused from the beginning it has its whole TTL after it was bound, however
   expect(await phase()).toBe("Released");
 });
 
-test("without a TTL it stays for ever", async () => {
+test("without a TTL it is kept forever", async () => {
   await pod("p", await pool());
   await workspace();
   await run("r");
@@ -243,7 +243,7 @@ test("without a TTL it stays for ever", async () => {
   expect(await phase()).toBe("Bound");
 });
 
-test("a Pod that is not ready keeps the binding; the conditions show it, and that it is ready again", async () => {
+test("the binding survives an unready Pod, and the conditions track the Pod's readiness", async () => {
   const made = await pod("p", await pool());
   await workspace();
   const shown = async () => {
@@ -265,7 +265,7 @@ test("a Pod that is not ready keeps the binding; the conditions show it, and tha
   expect(await shown()).toEqual(["Bound", "p", made.metadata.uid, "True"]);
 });
 
-test("lastUsedTime is written once for each change to unused, and is the latest end of all its Runs", async () => {
+test("lastUsedTime is written once each time it becomes unused, and is the latest end of its Runs", async () => {
   await pod("p", await pool());
   await workspace();
   const written: (string | undefined)[] = [];
@@ -284,7 +284,7 @@ test("lastUsedTime is written once for each change to unused, and is the latest 
       await plane.elapse(name === "c" ? 1000 : 20_000);
     }
     await lastUsed();
-    // Runs that go afterwards change nothing.
+    // Deleting the Runs afterwards changes nothing.
     for (const name of ["a", "b", "c"]) await plane.client.of(runs).delete({ name: `${round}-${name}`, namespace });
     await plane.elapse(100_000);
     await lastUsed();
@@ -312,7 +312,7 @@ test("the TTL counts from the end of the last Run, which becomes lastUsedTime on
   expect(await phase()).toBe("Released");
 });
 
-test("steps that follow one another within a second cost the workspace no write", async () => {
+test("steps that follow each other within a second cause no write to the workspace", async () => {
   await pod("p", await pool());
   await workspace();
   await run("one");
@@ -331,7 +331,7 @@ test("steps that follow one another within a second cost the workspace no write"
   expect(plane.api.counters.writes("persistentworkspaces.kruntimes.io")).toBe(0);
 });
 
-test("Runs of an earlier workspace of that name are no use of this one", async () => {
+test("Runs of an earlier workspace with the same name do not count as use", async () => {
   await run("before");
   await endRun("before");
   await pod("p", await pool());
@@ -342,7 +342,7 @@ test("Runs of an earlier workspace of that name are no use of this one", async (
   expect((await read())?.status?.lastUsedTime).toBeUndefined();
 });
 
-test("the end of the last Run is the last use, although the Run was deleted before that was written down", async () => {
+test("the last Run's end counts as the last use, even if the Run is deleted before that is recorded", async () => {
   await pod("p", await pool());
   await workspace();
   await run("r");
@@ -355,7 +355,7 @@ test("the end of the last Run is the last use, although the Run was deleted befo
   expect((await read())?.status).toMatchObject({ activeRuns: 0, lastUsedTime: ended });
 });
 
-test("a Pod whose ReplicaSet becomes known last is bound then", async () => {
+test("a Pod is bound once its ReplicaSet is observed", async () => {
   plane.api.faults.onWatchEvent = ({ resource }) => (resource === "replicasets.apps" ? { delayMs: 5000 } : undefined);
   await pod("p", await pool());
   await workspace();
@@ -364,7 +364,7 @@ test("a Pod whose ReplicaSet becomes known last is bound then", async () => {
   expect(await phase()).toBe("Bound");
 });
 
-test("a Run that is over within a second costs the workspace one write, the last use", async () => {
+test("a Run that ends within a second causes only one write, for the last use", async () => {
   await pod("p", await pool());
   await workspace();
   plane.api.counters.reset();
@@ -377,7 +377,7 @@ test("a Run that is over within a second costs the workspace one write, the last
   expect(plane.api.counters.writes("persistentworkspaces.kruntimes.io")).toBe(1);
 });
 
-test("a Run that was deleted while it was active has used the workspace until then", async () => {
+test("a Run that is deleted while active counts as use until its deletion", async () => {
   await pod("p", await pool());
   await workspace();
   await run("short");
@@ -388,7 +388,7 @@ test("a Run that was deleted while it was active has used the workspace until th
   expect((await read())?.status?.lastUsedTime).toBe(ended);
 });
 
-test("a use that goes on in short steps is noticed after a second", async () => {
+test("continuous use by short steps is reported after a second", async () => {
   await pod("p", await pool());
   await workspace();
   for (let n = 0; n < 4; n++) {
@@ -399,7 +399,7 @@ test("a use that goes on in short steps is noticed after a second", async () => 
   expect((await read())?.status).toMatchObject({ activeRuns: 1 });
 });
 
-test("Retain keeps it for ever, and an explicit deletion still removes its data", async () => {
+test("Retain keeps it forever, but an explicit deletion still removes its data", async () => {
   await pod("p", await pool());
   await workspace({ ttlSecondsAfterUnused: 1, cleanupPolicy: "Retain" });
   await plane.elapse(1_000_000);
@@ -410,7 +410,7 @@ test("Retain keeps it for ever, and an explicit deletion still removes its data"
   expect((await read())?.metadata.finalizers).toEqual([workspaceFinalizer]);
 });
 
-test("deletion while its Pod is not ready waits, and goes on when the Pod is gone", async () => {
+test("deletion waits while the Pod is not ready, and continues when the Pod is deleted", async () => {
   const set = await pool();
   const made = await pod("p", set);
   await workspace();
@@ -424,7 +424,7 @@ test("deletion while its Pod is not ready waits, and goes on when the Pod is gon
   expect(await read()).toBeUndefined();
 });
 
-test("deleted before it was ever bound it goes at once", async () => {
+test("a workspace that was never bound is deleted immediately", async () => {
   await pool();
   await workspace();
   await plane.client.of(persistentWorkspaces).delete({ name: "ws", namespace });
@@ -432,13 +432,13 @@ test("deleted before it was ever bound it goes at once", async () => {
   expect(await read()).toBeUndefined();
 });
 
-test("a workspace whose Pod came and went while its watch was blind becomes Lost all the same", async () => {
+test("a workspace becomes Lost even if the watch missed both the creation and deletion of its Pod", async () => {
   const set = await pool();
   await plane.settle();
   plane.api.faults.onWatchEvent = ({ resource }) => (resource === "pods" ? { drop: true } : undefined);
   const { uid = "" } = (await pod("p", set)).metadata;
   await workspace();
-  // Bound by a controller that saw the Pod, before this one came.
+  // An earlier controller, which did see the Pod, bound the workspace.
   const waiting = await plane.client.of(persistentWorkspaces).get({ name: "ws", namespace });
   const status = { phase: "Bound" as const, boundPod: "p", boundPodUID: uid, boundTime: timestamp(plane.clock.now()) };
   await plane.client.of(persistentWorkspaces).update({ ...waiting, status }, "status");
@@ -449,7 +449,7 @@ test("a workspace whose Pod came and went while its watch was blind becomes Lost
   expect(await phase()).toBe("Lost");
 });
 
-test("the finalizers of others stay when ours goes", async () => {
+test("other finalizers are kept when the kruntimes finalizer is removed", async () => {
   const metadata = { name: "ws", namespace, finalizers: ["example.com/backup", workspaceFinalizer] };
   await plane.create(persistentWorkspaces, { metadata, spec: { runtime: "bash" } });
   await plane.client.of(persistentWorkspaces).delete(metadata);

@@ -4,15 +4,15 @@ import { LastUse } from "./last-use.ts";
 
 const bound = { phase: "Bound" as const };
 
-test("an end is kept as a status can say it: what is written down is not older than what is known", () => {
+test("an end time is stored at the precision of a status, so the written time is never older", () => {
   const uses = new LastUse();
-  // Clocks tell fractions that are smaller than the microseconds of a timestamp.
+  // Clocks have a finer resolution than the microseconds of a timestamp.
   const end = 1767225628602.3044;
   uses.note("ns/ws", end);
   expect(uses.of("ns/ws", bound)).toBe(parseTime(timestamp(end)));
 });
 
-test("the latest end counts, whatever the order in which they become known", () => {
+test("the latest end wins, regardless of the order in which ends are observed", () => {
   const uses = new LastUse();
   uses.note("ns/ws", 2000);
   uses.note("ns/ws", 1000);
@@ -20,7 +20,7 @@ test("the latest end counts, whatever the order in which they become known", () 
   expect(uses.of("ns/ws", { ...bound, boundTime: timestamp(2001) })).toBeUndefined();
 });
 
-test("nothing is kept of workspaces that are gone", () => {
+test("deleted workspaces are forgotten", () => {
   const uses = new LastUse();
   const names = ["ns/deleted", "ns/unlisted", "ns/there"];
   for (const name of names) uses.note(name, 1000);

@@ -9,10 +9,11 @@ import { parseTime, timestamp } from "#api/time.ts";
 export const trustedAgeMs = 10_000;
 
 /**
- * When the use by a Run ended, milliseconds since the epoch: the time that its agent wrote, where that can be true by our clock.
+ * Returns when a Run stopped using the workspace, in milliseconds since the epoch. Uses the agent's time if it is plausible
+ * according to the controller's clock.
  *
- * @param completionTime as written; absent when the Run was deleted before it had ended
- * @param watched the end was seen to happen, rather than found
+ * @param completionTime the recorded time, which is absent if the Run was deleted before it ended
+ * @param watched whether the end was observed as it happened, rather than found later
  */
 export function endOfUse(completionTime: string | undefined, now: number, watched: boolean): number {
   const written = parseTime(completionTime);
@@ -21,22 +22,22 @@ export function endOfUse(completionTime: string | undefined, now: number, watche
 }
 
 /**
- * The latest end of the Runs that referred to each workspace (`namespace/name`), kept as they end: no pass looks at what
- * ended long ago.
+ * Tracks the latest end of the Runs that referred to each workspace (`namespace/name`). Ends are recorded as they happen, so no
+ * pass has to scan old Runs.
  */
 export class LastUse {
   readonly #ends = new Map<string, number>();
 
-  /** @param time at which a Run ended, milliseconds since the epoch */
+  /** @param time when a Run ended, in milliseconds since the epoch */
   note(workspace: string, time: number): void {
-    // As a status can say it: a remainder below that would be later than what is written, for ever.
+    // Round to the precision of a status. Otherwise the time would always be later than the written value.
     const end = parseTime(timestamp(time)) ?? time;
     if (end > (this.#ends.get(workspace) ?? 0)) this.#ends.set(workspace, end);
   }
 
   /**
-   * Milliseconds since the epoch; undefined when none has ended since the workspace was bound: Runs before that referred
-   * to an earlier workspace of that name, or used nothing.
+   * Returns the last use in milliseconds since the epoch, or undefined if no Run has ended since the workspace was bound. Older
+   * Runs referred to an earlier workspace with the same name, or used no workspace.
    */
   of(workspace: string, { boundTime }: PersistentWorkspaceStatus): number | undefined {
     const end = this.#ends.get(workspace);
@@ -47,7 +48,7 @@ export class LastUse {
     this.#ends.delete(workspace);
   }
 
-  /** Forgets all workspaces that are not there. */
+  /** Forgets the workspaces that no longer exist. */
   retain(exists: (workspace: string) => boolean): void {
     for (const workspace of this.#ends.keys()) if (!exists(workspace)) this.#ends.delete(workspace);
   }

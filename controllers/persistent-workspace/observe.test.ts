@@ -255,7 +255,7 @@ test("binding settles in one pass", () => {
   expect(persistentWorkspaceStatus(settled.snapshot)).toMatchObject({ phase: "Bound", boundPod: "b" });
 });
 
-test("the pick is stable for the same candidates in any order, and spreads over workspaces", () => {
+test("the choice of Pod ignores candidate order and varies across workspaces", () => {
   const candidates = ["a", "b", "c"].map((name) => pod(name));
   const pick = (uid: string, pods: Pod[]) => {
     const event = observe(seen({ candidates: pods, meta: { uid } }), pending, now);
@@ -269,12 +269,12 @@ test("the pick is stable for the same candidates in any order, and spreads over 
   expect(new Set(picks).size).toBe(3);
 });
 
-test("the path is the literal of the specification", () => {
+test("the path matches the specification literally", () => {
   const event = observe(seen({ candidates: [pod("b")] }), pending, now);
   expect(event).toMatchObject({ path: "/workspace/persistent/w" });
 });
 
-test("the next look is due at the earliest of count, unused delay and TTL", () => {
+test("the next pass is due at the earliest of the count update, the unused delay and the TTL", () => {
   const ttl = { ttlSecondsAfterUnused: 3600 };
   const due = (given: Given, status: PersistentWorkspaceStatus) => nextDeadline(seen(given), status, now);
   expect(due({ activeRuns: 1, usageDue: now + 3000 }, bound)).toBe(now + 3000);

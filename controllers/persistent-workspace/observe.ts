@@ -10,19 +10,19 @@ import type { PersistentWorkspaceEvent } from "#machines/persistent-workspace.ts
 export interface Seen {
   readonly workspace: PersistentWorkspace;
   readonly runtimeExists: boolean;
-  /** Ready Pods of the Runtime that take new work. */
+  /** The Runtime's ready Pods that accept new work. */
   readonly candidates: readonly Pod[];
-  /** The Pod that has that name now. */
+  /** Returns the Pod that currently has the given name. */
   podNamed(name: string): Pod | undefined;
-  /** Runs that refer to the workspace and have not ended. */
+  /** The number of unfinished Runs that refer to the workspace. */
   readonly activeRuns: number;
-  /** Latest end of a Run that referred to it since it was bound, milliseconds since the epoch. */
+  /** The latest end of a Run that referred to the workspace since it was bound, in milliseconds since the epoch. */
   readonly lastCompletion: number | undefined;
   /** When the number of active Runs may be written again, milliseconds since the epoch. */
   readonly usageDue: number;
 }
 
-/** How long a workspace must be unused before that is written down: the next step of a job comes within it. */
+/** How long a workspace must be unused before that is recorded. The next step of a job starts within this time. */
 export const unusedDelayMs = 1000;
 
 /**
@@ -92,7 +92,7 @@ function observePending(
   };
 }
 
-/** Why the bound Pod no longer holds the files; undefined while it does. */
+/** Determines why the bound Pod no longer holds the files. Returns undefined if it still does. */
 function lose(seen: Seen, status: PersistentWorkspaceStatus, now: number): PersistentWorkspaceEvent | undefined {
   const name = status.boundPod ?? "";
   const boundPod = seen.podNamed(name);
@@ -123,7 +123,7 @@ function release(
   return { type: "RELEASE", reason: "TTLExpired", message: `unused for ${seconds} s`, now };
 }
 
-/** When the unused interval is over; undefined while it is used, or is kept without limit. */
+/** Returns when the TTL expires, or undefined if the workspace is in use or has no TTL. */
 function ttlDue(
   { workspace, activeRuns, lastCompletion }: Seen,
   status: PersistentWorkspaceStatus,
@@ -144,7 +144,7 @@ function usage(seen: Seen, status: PersistentWorkspaceStatus, now: number): Pers
   if (activeRuns > 0) return activeRuns === written || now < usageDue ? undefined : { type: "USE", activeRuns, now };
   const recorded = parseTime(status.lastUsedTime) ?? 0;
   if (written === 0 && (lastCompletion ?? 0) <= recorded) return undefined;
-  // Runs that were deleted while no controller was there leave no completionTime: then they ended now.
+  // Runs that were deleted while no controller was running leave no completionTime, so they count as ending now.
   const since = Math.max(lastCompletion ?? now, recorded);
   if (now < unusedSince(seen, status, now)) return undefined;
   return { type: "UNUSED", lastUsedTime: timestamp(since), now };
@@ -167,7 +167,7 @@ function released(seen: Seen, status: PersistentWorkspaceStatus, now: number): P
   if (status.boundPodUID === undefined) return hasFinalizer(seen.workspace) ? { type: "FINALIZER_LEFT" } : undefined;
   const other = lose(seen, status, now) ?? usage(seen, status, now);
   if (other !== undefined) return other;
-  // Released in this very pass, its deletion is asked for already.
+  // If it was released in this pass, its deletion has already been requested.
   const isStored = seen.workspace.status?.phase === "Released";
   return isStored && !isDeleted(seen.workspace) ? { type: "NOT_DELETED" } : undefined;
 }
@@ -180,7 +180,7 @@ function lost(seen: Seen, status: PersistentWorkspaceStatus, now: number): Persi
   return due !== undefined && now >= due ? { type: "NOT_DELETED" } : undefined;
 }
 
-/** When to look again although nothing changes. */
+/** Returns when to reconcile again even if nothing changes. */
 export function nextDeadline(seen: Seen, status: PersistentWorkspaceStatus, now: number): number | undefined {
   if (status.phase === "Pending") return undefined;
   const written = status.activeRuns ?? 0;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { UsagePace } from "./usage-pace.ts";
 
-test("a use is written after a second, and then every five seconds at most", () => {
+test("use is recorded after a second, and then at most every five seconds", () => {
   const pace = new UsagePace();
   expect([pace.due("a", 100), pace.due("a", 600), pace.due("b", 600)]).toEqual([1100, 1100, 1600]);
   pace.wrote("a", 1, 1100);

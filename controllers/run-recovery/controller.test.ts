@@ -33,7 +33,7 @@ const makePod = () =>
     { phase: "Running" },
   );
 
-/** A Run at work; its agent has a clock that is so many milliseconds behind. */
+/** Creates a running Run whose agent's clock is behind by the given number of milliseconds. */
 async function running(name: string, podUID: string, spec: Partial<Run["spec"]> = {}, behindMs = 0): Promise<Run> {
   const placed = { assignedPod: "p", assignedPodUID: podUID, assignmentEpoch: 1 };
   return plane.create(
@@ -46,7 +46,7 @@ async function running(name: string, podUID: string, spec: Partial<Run["spec"]> 
 
 const status = async (name: string): Promise<RunStatus | undefined> => (await plane.find(runs, name))?.status;
 
-test("Runs of a Pod that goes follow their retry policy; those of others stay", async () => {
+test("Runs on a deleted Pod follow their retry policy, and other Runs are unaffected", async () => {
   const { uid = "" } = (await makePod()).metadata;
   await running("once", uid);
   await running("again", uid, { retryPolicy: { maxAttempts: 2 } });
@@ -56,7 +56,7 @@ test("Runs of a Pod that goes follow their retry policy; those of others stay", 
   expect(await status("again")).toMatchObject({ phase: "Pending", attempts: [{ number: 1, reason: "PodDeleted" }] });
 });
 
-test("a Pod that came and went while its watch was blind loses its Runs all the same", async () => {
+test("a Pod loses its Runs even if the watch missed both its creation and its deletion", async () => {
   plane.api.faults.onWatchEvent = ({ resource }) => (resource === "pods" ? { drop: true } : undefined);
   const { uid = "" } = (await makePod()).metadata;
   await running("run", uid);
@@ -67,7 +67,7 @@ test("a Pod that came and went while its watch was blind loses its Runs all the 
   expect(await status("run")).toMatchObject({ phase: "Failed", reason: "PodDeleted" });
 });
 
-test("the last word of a Pod counts that is gone when it is looked at again", async () => {
+test("a Pod's last known status is used if the Pod is deleted before it is read again", async () => {
   plane.api.faults.onWatchEvent = ({ resource }, { type }) =>
     resource !== "pods" ? undefined : type === "DELETED" ? { drop: true } : { delayMs: 1000 };
   const made = await makePod();
@@ -82,7 +82,7 @@ test("the last word of a Pod counts that is gone when it is looked at again", as
   expect(run?.status?.message).toContain("too many files");
 });
 
-test("a Pod that a late watch does not show yet loses nothing", async () => {
+test("a Pod that a delayed watch has not delivered yet keeps its Runs", async () => {
   plane.api.faults.onWatchEvent = ({ resource }) => (resource === "pods" ? { delayMs: 30_000 } : undefined);
   const { uid = "" } = (await makePod()).metadata;
   await running("a", uid);
@@ -102,19 +102,16 @@ test("an agent that is silent for a minute after the timeout loses its Run", asy
 test.each([
   ["behind", 3_600_000],
   ["ahead", -3_600_000],
-])(
-  "so it is with an agent whose clock is an hour %s: silence counts from when the attempt was seen",
-  async (_, behind) => {
-    const { uid = "" } = (await makePod()).metadata;
-    await running("a", uid, { timeout: "10s" }, behind);
-    await plane.elapse(69_000);
-    expect(await status("a")).toMatchObject({ phase: "Running" });
-    await plane.elapse(2000);
-    expect(await status("a")).toMatchObject({ phase: "Failed", reason: "NodeLost" });
-  },
-);
+])("with an agent's clock an hour %s, silence still counts from when the attempt was observed", async (_, behind) => {
+  const { uid = "" } = (await makePod()).metadata;
+  await running("a", uid, { timeout: "10s" }, behind);
+  await plane.elapse(69_000);
+  expect(await status("a")).toMatchObject({ phase: "Running" });
+  await plane.elapse(2000);
+  expect(await status("a")).toMatchObject({ phase: "Failed", reason: "NodeLost" });
+});
 
-test("a Run that has ended waits for no deadline any more", async () => {
+test("a finished Run no longer waits for a deadline", async () => {
   const { uid = "" } = (await makePod()).metadata;
   const run = await running("a", uid, { timeout: "24h" });
   await plane.settle();
@@ -125,7 +122,7 @@ test("a Run that has ended waits for no deadline any more", async () => {
   expect(recovery.metrics().queue.delayed).toBe(0);
 });
 
-test("without its Runtime a Run that was placed fails, and one that never was waits", async () => {
+test("without its Runtime, a Run that was scheduled fails and an unscheduled Run waits", async () => {
   await plane.client.of(runtimes).delete({ name: "bash", namespace });
   const spec = { runtime: "bash", source: { inline: "exit" } };
   await plane.create(

@@ -148,7 +148,7 @@ test.each(Object.entries(cases))("%s", (_, given) => {
   expect(event?.type === "POD_LOST" ? event.reason : event?.type).toBe(given.want);
 });
 
-test("the next look is due at the earliest deadline", () => {
+test("the next pass is due at the earliest deadline", () => {
   const deleting = seen({ pod: pod({ deletionTimestamp: timestamp(now) }) }, "5s");
   expect(nextDeadline(deleting, running)).toBe(now + 30_000);
   expect(nextDeadline(seen({}, "5s"), running)).toBe(now - 10_000 + 5000 + 60_000);

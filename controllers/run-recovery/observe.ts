@@ -7,12 +7,12 @@ import type { LostReason, RunEvent } from "#machines/run.ts";
 
 export interface Seen {
   readonly run: Run;
-  /** The Pod that has the name of the assigned one now. */
+  /** The Pod that currently has the assigned Pod's name. */
   readonly pod: Pod | undefined;
   readonly runtimeExists: boolean;
   /**
-   * When this controller first saw the attempt at work, milliseconds since the epoch. `startTime` is by the clock of an agent,
-   * and must take no Run away when that is wrong.
+   * When this controller first observed the attempt running, in milliseconds since the epoch. `startTime` comes from the agent's
+   * clock, and a wrong clock must not cause a Run to be unassigned.
    */
   readonly runningSince: number | undefined;
 }
@@ -33,7 +33,7 @@ export function observe(seen: Seen, status: RunStatus, now: number): RunEvent | 
   }
   const lost = lostPod(seen, status, now) ?? silent(seen, status, now);
   if (lost === undefined) return undefined;
-  // The Pod went because its Runtime did: another attempt would find no place.
+  // The Pod was deleted along with its Runtime, so another attempt could not be scheduled.
   const reason = runtimeExists ? lost.reason : "RuntimeDeleted";
   return { type: "POD_LOST", reason, message: lost.message, retry: retryOf(run.spec), now };
 }
@@ -77,7 +77,7 @@ function silenceDeadline({ run, runningSince }: Seen, status: RunStatus): number
   return runningSince + timeout + silenceMs;
 }
 
-/** When to look again although nothing changes: the earliest deadline that {@link observe} waits for. */
+/** Returns when to reconcile again even if nothing changes. This is the earliest deadline that {@link observe} waits for. */
 export function nextDeadline(seen: Seen, status: RunStatus): number | undefined {
   if (status.phase !== "Scheduled" && status.phase !== "Running") return undefined;
   const deletion = parseTime(seen.pod?.metadata.deletionTimestamp);

@@ -7,7 +7,7 @@ const running = (attempt: number) => ({
 });
 
 test.each([undefined, { phase: "Succeeded" as const, attempt: 2 }])(
-  "an attempt counts from its first sighting, and is forgotten at %j",
+  "an attempt counts from when it is first observed, and is forgotten at %j",
   (end) => {
     const sightings = new Sightings();
     for (const [now, attempt] of [1, 2, 2].entries()) sightings.note("u", running(attempt).status, now);

@@ -26,18 +26,18 @@ import { statusOf } from "./status.ts";
 /** A status that differs only in the number of active Runs is written at most this often. */
 const countIntervalMs = 5000;
 
-/** Runs come and go by the hundred: one look at the pool serves all within this time. */
+/** Runs can start and end by the hundred, so all changes within this time share one pass over the pool. */
 const usageDelayMs = 100;
 
-/** Keeps the pool of every Runtime: its ReplicaSets, the draining of its Pods, its status. */
+/** Creates the controller that manages each Runtime's pool: its ReplicaSets, the draining of its Pods, and its status. */
 export function createRuntimePool(deps: ControllerDeps, informers: Informers, settings: PoolSettings): Controller {
   const { client, clock } = deps;
   const change = poolEffects(deps, informers);
-  /** Isolated Pods on which a Run was seen at work, by their keys. */
+  /** The keys of isolated Pods on which a running Run was observed. */
   const usedPods = new Set<string>();
   const runtimeClient = client.of(runtimes);
   const countWritten = new Map<string, number>();
-  /** Pods and Runs change much more often than the Runtime that they are of. */
+  /** Pods and Runs change much more often than their Runtime. */
   const templates = new WeakMap<Runtime, { readonly template: PodTemplateSpec; readonly hash: string }>();
   const controller = createController({ name: "runtime-pool", reconcile, workers: 4, ...deps });
 
@@ -84,7 +84,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     const runtime = informers.runtimes.get(key);
     if (runtime === undefined || runtime.metadata.deletionTimestamp !== undefined) {
       countWritten.delete(key);
-      // Kubernetes collects ReplicaSets and Pods. Those that were orphaned go on, and need their identity.
+      // Kubernetes garbage-collects ReplicaSets and Pods. Orphaned Pods keep running and still need their identity.
       const isInUse = [informers.pods, informers.replicaSets].some((kind) => kind.byIndex("runtime", key).length > 0);
       if (!isInUse) await identities?.release(key, signal);
       return done;
@@ -151,21 +151,21 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
     return {
       pod,
       activeRuns,
-      // Looked up only for a Pod that is to go: there may be thousands that wait for their TTL.
+      // Evaluated only for a Pod that is to be removed, because thousands of workspaces may be waiting for their TTL.
       get holdsWorkspace() {
         return informers.workspaces.byIndex("pod", key).some((one) => one.status?.boundPodUID === uid && isNeeded(one));
       },
     };
   }
 
-  /** A Run refers to it, or a job will: the workspace of a job gets its TTL when the job is over. */
+  /** Whether a Run refers to the workspace, or a job still will. A job's workspace gets its TTL when the job ends. */
   function isNeeded(workspace: PersistentWorkspace): boolean {
     if (workspace.status?.phase !== "Bound") return false;
     if (informers.runs.byIndex("workspace", keyOf(workspace)).length > 0) return true;
     return controllerOf(workspace).length > 0 && workspace.spec.ttlSecondsAfterUnused === undefined;
   }
 
-  /** Writes what changed. Returns when to look again at a count that was held back. */
+  /** Writes the status if it changed. Returns when to retry a count update that was deferred. */
   async function writeStatus(key: string, runtime: Runtime, status: RuntimeStatus): Promise<number | undefined> {
     if (jsonEqual(status, runtime.status ?? {})) return undefined;
     const { activeRuns: _, ...rest } = status;
@@ -199,7 +199,7 @@ export function createRuntimePool(deps: ControllerDeps, informers: Informers, se
 
 const isReader = (set: ReplicaSet) => set.metadata.labels?.[labels.templateHash] === readerHash;
 
-/** What of a pool a Run holds: its Pod, or the workspace that it waits for. */
+/** Returns the part of a pool that a Run holds, which is its Pod or the workspace that it is waiting for. */
 function holdOf(run: Run | undefined): string | undefined {
   if (run === undefined || isTerminal(run.status?.phase)) return undefined;
   if (awaitsPod(run)) return "a dedicated Pod";

@@ -27,7 +27,7 @@ async function onlySet(): Promise<ReplicaSet> {
   return set;
 }
 
-/** A ready Pod, as the ReplicaSet controller and the kubelet would make it. */
+/** Creates a ready Pod, as the ReplicaSet controller and the kubelet would. */
 async function pod(name: string): Promise<Pod> {
   return plane.create(
     pods,
@@ -52,7 +52,7 @@ const letGo = async () =>
     .filter(({ metadata }) => metadata.annotations?.["controller.kubernetes.io/pod-deletion-cost"] !== undefined)
     .map(({ metadata }) => metadata.name);
 
-test("a draining Pod stays for a Run that waits for the files of a workspace there", async () => {
+test("a draining Pod is kept for a Run that is waiting for a workspace on it", async () => {
   const home = await pod("home");
   await pod("other");
   const bound = { boundPod: "home", boundPodUID: home.metadata.uid };
@@ -75,7 +75,7 @@ test("a draining Pod stays for a Run that waits for the files of a workspace the
   expect((await onlySet()).spec.replicas).toBe(0);
 });
 
-test("a ReplicaSet of that name that is somebody else's is told, and replaced when it is gone", async () => {
+test("a foreign ReplicaSet with the same name is reported, and replaced after it is deleted", async () => {
   const set = await onlySet();
   await plane.client.of(replicaSets).patch(set.metadata, { metadata: { ownerReferences: null } });
   await plane.elapse(20_000);
@@ -91,7 +91,7 @@ test("a ReplicaSet of that name that is somebody else's is told, and replaced wh
   expect(next.metadata.ownerReferences?.[0]?.kind).toBe("Runtime");
 });
 
-test("the number of Runs that come and go is looked at now and then, not for each of them", async () => {
+test("the number of Runs is updated periodically, not for every Run", async () => {
   const home = await pod("home");
   await pod("other");
   await plane.elapse(10_000);

@@ -20,12 +20,12 @@ import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
 import { leavingCost, type Plan, type PoolChange } from "./observe.ts";
 import { type Problem, refusal } from "./problem.ts";
 
-/** The writes of pools: ReplicaSets, and the marks on their Pods. */
+/** Performs the writes for pools, which change ReplicaSets and the annotations on their Pods. */
 export function poolEffects({ client, clock, random }: ControllerDeps, informers: Informers) {
   const podClient = client.of(pods);
   const setClient = client.of(replicaSets);
 
-  /** Makes the changes of the plan, up to the first one that the API server refuses. */
+  /** Applies the plan's changes, and stops at the first change that the API server rejects. */
   async function change(
     runtime: Runtime,
     template: PodTemplateSpec,
@@ -69,7 +69,7 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
   }
 
   async function create(runtime: Runtime, template: PodTemplateSpec, hash: string, replicas: number): Promise<void> {
-    // Each isolated Pod has a ReplicaSet, and so a selector, of its own.
+    // Each isolated Pod has a dedicated ReplicaSet, and therefore a dedicated selector.
     const own = template.metadata?.labels?.[labels.isolation] && hash8(random.uuid());
     const identity = {
       [labels.runtime]: runtime.metadata.name,
@@ -97,13 +97,14 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;
       const taken = await orNothing(setClient.get(set.metadata));
-      // Ours: the cache is behind. On its way out, as that of a Runtime that was deleted and made again: its end wakes us.
+      // If the pool owns it, the cache is stale. If it is being deleted, for example after its Runtime was recreated, its removal
+      // triggers another pass.
       if (taken === undefined || taken.metadata.deletionTimestamp !== undefined) return;
       if (!controllerOf(taken).includes(runtime.metadata.uid)) throw new NameTakenError(set.metadata.name);
     }
   }
 
-  /** Sets or (with null) removes annotations of exactly this Pod. */
+  /** Sets annotations on exactly this Pod. A null value removes an annotation. */
   async function annotate(pod: Pod, change: Readonly<Record<string, string | null>>): Promise<void> {
     const { annotations: old = {}, uid } = pod.metadata;
     if (Object.entries(change).every(([key, value]) => old[key] === (value ?? undefined))) return;
@@ -111,7 +112,7 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
     try {
       informers.pods.noteWrite(await podClient.patch(pod.metadata, patch));
     } catch (error) {
-      if (!isNotFound(error) && !isConflict(error)) throw error; // gone or replaced: its own event wakes us
+      if (!isNotFound(error) && !isConflict(error)) throw error; // deleted or replaced, and that event triggers another pass
     }
   }
 
@@ -134,7 +135,7 @@ export function poolEffects({ client, clock, random }: ControllerDeps, informers
   return change;
 }
 
-/** A ReplicaSet of another owner has the name. What to do: the user deletes it, then the pool makes its own. */
+/** The name belongs to a ReplicaSet with another owner. After the user deletes that ReplicaSet, the pool creates its own. */
 class NameTakenError extends Error {
   override readonly name = "NameTakenError";
 

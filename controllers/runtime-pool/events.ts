@@ -8,7 +8,7 @@ export interface PoolEvent {
   readonly message: string;
 }
 
-/** What people should hear of a change of status: trouble and its end, the beginning and the end of a rollout. */
+/** Returns the Events for a status change. They report when a problem or a rollout begins and ends. */
 export function eventsOf(old: RuntimeStatus | undefined, status: RuntimeStatus): PoolEvent[] {
   const found: PoolEvent[] = [];
   const now = (type: string) => findCondition(status.conditions as readonly Condition[] | undefined, type);

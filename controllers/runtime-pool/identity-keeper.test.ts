@@ -38,7 +38,7 @@ async function arrange(before: (client: ReturnType<typeof createClient>) => Prom
     return problem;
   };
   const release = () => keeper.release("n/bash", life.signal);
-  /** What the garbage collector of Kubernetes does to an object of two owners when the Runtime is deleted. */
+  /** Simulates what the Kubernetes garbage collector does to an object with two owners when the Runtime is deleted. */
   const disown = async () => {
     for (const kind of kinds) {
       const ownerReferences = (await client.of(kind).get(ref)).metadata.ownerReferences?.slice(1);
@@ -56,7 +56,7 @@ async function arrange(before: (client: ReturnType<typeof createClient>) => Prom
 const ref = { name: "runtime-bash", namespace: "n" };
 const writes = (api: TinyApi) => api.requests.filter(({ method }) => method !== "GET").length;
 
-test("an agent gets an identity of its own, the role for it in its namespace, and no callers", async () => {
+test("an agent gets a dedicated identity, its role in the namespace, and no allowed callers", async () => {
   const { client, runtime, role, ensure } = await arrange();
   expect(await ensure()).toBeUndefined();
   const account = await client.of(serviceAccounts).get(ref);
@@ -75,7 +75,7 @@ test("an agent gets an identity of its own, the role for it in its namespace, an
   });
 });
 
-test("what is as it should be is not written again", async () => {
+test("objects that are up to date are not rewritten", async () => {
   const { api, ensure } = await arrange();
   await ensure();
   const before = writes(api);
@@ -83,7 +83,7 @@ test("what is as it should be is not written again", async () => {
   expect(writes(api)).toBe(before);
 });
 
-test("what was changed or deleted wakes the Runtime and is put right", async () => {
+test("a changed or deleted object triggers a pass and is restored", async () => {
   const { client, clock, woken, ensure } = await arrange();
   await ensure();
   const damages = [
@@ -135,7 +135,7 @@ test("a binding to another role is replaced, because its role cannot be changed"
 test.each([
   ["without a label of ours", {}],
   ["with our label", { "kruntimes.io/runtime": "bash" }],
-])("a ServiceAccount of somebody else, %s, is left alone and told", async (_, labels) => {
+])("a foreign ServiceAccount, %s, is reported and left unchanged", async (_, labels) => {
   const { client, ensure, release } = await arrange((client) =>
     client.of(serviceAccounts).create({ metadata: { ...ref, labels } }),
   );
@@ -162,7 +162,7 @@ test("an identity is removed only when Kubernetes has found its Runtime deleted"
   expect(await present()).toEqual([]);
 });
 
-test("the next Runtime of the name takes over what is left, so that the tokens of the old Pods stay good", async () => {
+test("a new Runtime with the same name adopts leftover objects, so old Pods' tokens stay valid", async () => {
   const { runtime, ensure, disown, present } = await arrange();
   await ensure();
   const uids = (await present()).map(({ uid }) => uid);
@@ -173,7 +173,7 @@ test("the next Runtime of the name takes over what is left, so that the tokens o
   );
 });
 
-test("without the role the Runtime is the only owner, as of the first release; a role that comes becomes the second", async () => {
+test("without the role the Runtime is the only owner, as in the first release, until the role appears", async () => {
   const { client, clock, woken, ensure, present } = await arrange((client) =>
     client.of(clusterRoles).delete({ name: "kruntimes-agent" }),
   );
@@ -187,7 +187,7 @@ test("without the role the Runtime is the only owner, as of the first release; a
   for (const { ownerReferences } of await present()) expect(ownerReferences?.[1]?.uid).toBe(role.metadata.uid);
 });
 
-test("a missing right is told with the answer of the API server", async () => {
+test("a missing permission is reported with the API server's response", async () => {
   const { api, ensure } = await arrange();
   api.before = ({ method, path }) => {
     if (method === "POST" && path.includes("rolebindings")) {
@@ -200,7 +200,7 @@ test("a missing right is told with the answer of the API server", async () => {
   });
 });
 
-test("in a namespace that goes away nothing is wrong", async () => {
+test("a terminating namespace is not reported as a problem", async () => {
   const { api, ensure } = await arrange();
   api.before = ({ method }) => {
     if (method !== "POST") return;
@@ -210,7 +210,7 @@ test("in a namespace that goes away nothing is wrong", async () => {
   expect(await ensure()).toBeUndefined();
 });
 
-test("an API server that fails is an error of the pass, not of the pool", async () => {
+test("an API server failure is an error of the pass, not a problem of the pool", async () => {
   const { api, ensure } = await arrange();
   api.before = ({ method }) => {
     if (method === "POST") throw new StatusError(failure(500, "InternalError", "broken"));

@@ -14,20 +14,20 @@ import type { ClusterSettings } from "./on-cluster.ts";
 import { type Problem, refusal } from "./problem.ts";
 import { staleAnnotations } from "./service-account-annotations.ts";
 
-/** Keeps what the Pods of a Runtime need beside them as it should be. */
+/** Reconciles the supporting objects that a Runtime's Pods need. */
 export interface IdentityKeeper {
   start(signal: AbortSignal): void;
-  /** Creates what is missing and puts right what was changed. The first thing that is refused is told. */
+  /** Creates missing objects and restores changed objects. Reports the first rejection. */
   ensure(runtime: Runtime, signal: AbortSignal): Promise<Problem | undefined>;
   /**
-   * Removes what a deleted Runtime has left. Call it when none of its Pods is there any more.
+   * Removes the objects that a deleted Runtime left behind. Call it after all of the Runtime's Pods are deleted.
    *
-   * @param runtime its key
+   * @param runtime the Runtime's key
    */
   release(runtime: string, signal: AbortSignal): Promise<void>;
 }
 
-/** @param wake called with the key of a Runtime when something of its was changed or deleted */
+/** @param wake called with a Runtime's key when one of its objects is changed or deleted */
 export function createIdentityKeeper(
   deps: ControllerDeps,
   { agentRole, installation }: Pick<ClusterSettings, "agentRole" | "installation">,
@@ -85,7 +85,7 @@ function createPart<T extends KubeObject>(
       informer.noteWrite(await api.create(object));
       return undefined;
     }
-    // What is left over is taken over: Pods of the Runtime that had the name before may still need it.
+    // Adopt a leftover object, because Pods of an earlier Runtime with the same name may still need it.
     if (!controllerOf(live).includes(runtime.metadata.uid) && !isLeftOver(live, agentRole)) return collision(object);
     const stale = staleAnnotations(live, object);
     if (contains(live, object) && Object.keys(stale).length === 0) return undefined;
@@ -125,7 +125,7 @@ function createPart<T extends KubeObject>(
         return await ensure(runtime, signal);
       } catch (error) {
         if (isTerminating(error)) return undefined;
-        // Not in the selection: it has not even the label of ours.
+        // The object is outside the watch, because it lacks the kruntimes label.
         if (isAlreadyExists(error)) return collision(wanted(runtime));
         const problem = refusal(error, "ObjectRefused", `${resource.kind} ${wanted(runtime).metadata.name}`);
         if (problem === undefined) throw error;
@@ -139,7 +139,7 @@ const eksctlAdvice =
   ". If eksctl created the ServiceAccount, first copy its annotation eks.amazonaws.com/role-arn to spec.serviceAccount.annotations." +
   " Then delete the ServiceAccount with kubectl. In future, use eksctl create iamserviceaccount --role-only";
 
-/** The role of a binding can never be changed. */
+/** The role of a binding is immutable. */
 const isReplaced = (live: object, wanted: object): boolean =>
   "roleRef" in live && "roleRef" in wanted && !contains(live.roleRef, wanted.roleRef);
 
@@ -154,7 +154,7 @@ function patchOf(object: New<KubeObject>, { metadata: { uid, resourceVersion } }
   return { ...object, metadata };
 }
 
-/** Whether all that is wanted is there; what others added, defaults for example, does not matter. */
+/** Whether `live` contains everything in `wanted`. Fields that others added, such as defaults, are ignored. */
 export function contains(live: unknown, wanted: unknown): boolean {
   if (typeof wanted !== "object" || wanted === null) return live === wanted;
   if (typeof live !== "object" || live === null) return false;

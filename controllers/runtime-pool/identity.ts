@@ -14,7 +14,7 @@ import {
 } from "#kube/builtin.ts";
 import { serviceAccountAnnotations } from "./service-account-annotations.ts";
 
-/** Name of the objects that the Pods of a Runtime need beside them. */
+/** Returns the name of the supporting objects that a Runtime's Pods need. */
 export const identityName = (runtime: string): string => `runtime-${runtime}`;
 
 function metadataOf(runtime: Runtime) {
@@ -47,7 +47,7 @@ export function heldBy<T extends New<KubeObject>>(object: T, role: KubeObject | 
   return { ...object, metadata: { ...object.metadata, ownerReferences } };
 }
 
-/** Whether only the role of agents holds it any more: Kubernetes takes the reference to an owner away once that is deleted. */
+/** Whether the agent role is the only remaining owner. Kubernetes removes an owner reference after that owner is deleted. */
 export const isLeftOver = ({ metadata: { ownerReferences = [] } }: KubeObject, agentRole: string): boolean =>
   ownerReferences.length > 0 &&
   ownerReferences.every(({ kind, name }) => kind === clusterRoles.kind && name === agentRole);
@@ -64,7 +64,7 @@ export function serviceAccountOf(runtime: Runtime): New<ServiceAccount> {
   };
 }
 
-/** What these agents may do, in their namespace only. */
+/** Builds the RoleBinding that grants the agents their permissions, in their namespace only. */
 export function roleBindingOf(runtime: Runtime, clusterRole: string): New<RoleBinding> {
   const metadata = metadataOf(runtime);
   const { name, namespace } = metadata;

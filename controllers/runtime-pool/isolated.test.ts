@@ -3,10 +3,10 @@ import { makePod, makeReplicaSet, makeRuntime, type PodOptions } from "#controll
 import { isolatedTemplate, observeIsolated } from "./isolated.ts";
 import { podTemplate } from "./pod-template.ts";
 
-/** When the builders say that a Pod began to drain. */
+/** The time at which the builders make a Pod start draining. */
 const start = "2026-01-01T00:00:00Z";
 
-/** A ReplicaSet whose Pod is what its name says. */
+/** Builds a ReplicaSet whose name describes the state of its Pod. */
 function one(name: string) {
   const options: PodOptions = { ready: !/starting|unready/.test(name), draining: name.includes("draining") };
   const made = makePod(name, options);
@@ -39,7 +39,7 @@ test.each<[string, string[], number, number, string[], number?]>([
   expect([said, plan.nextDeadlineMs]).toEqual([changes, deadlineMs]);
 });
 
-test("an isolated Pod has the sandbox of its Runtime, and neither its claim, its port for artifacts nor its cloud identity", () => {
+test("an isolated Pod has its Runtime's sandbox, but not its claim, artifact port or cloud identity", () => {
   const runtime = makeRuntime();
   const template = { spec: { ...runtime.spec.template.spec, runtimeClassName: "gvisor" } };
   const shared = {
@@ -54,7 +54,7 @@ test("an isolated Pod has the sandbox of its Runtime, and neither its claim, its
   expect(metadata?.annotations).toMatchObject({ "eks.amazonaws.com/skip-containers": "kruntimes-injector,runtime" });
 });
 
-test("a Pod that was ready for long has its time from when it no longer was", () => {
+test("the timeout of a Pod that was ready counts from when it became unready", () => {
   const set = one("unready");
   const lastTransitionTime = "2026-01-01T01:00:00Z";
   const conditions = [{ type: "Ready", status: "False" as const, lastTransitionTime }];

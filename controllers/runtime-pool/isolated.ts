@@ -1,6 +1,6 @@
 /**
- * The Pods of Runs with `isolation: Pod`. Each has a ReplicaSet of its own and goes with it: one for all would choose by itself whom to let
- * go, and take the Pod that is just starting in place of the one that was used.
+ * Manages the Pods of Runs with `isolation: Pod`. Each Pod has a dedicated ReplicaSet and is deleted with it. A shared
+ * ReplicaSet would choose which Pod to delete, and would pick a starting Pod instead of the used one.
  */
 import { annotations, labels } from "#api/labels.ts";
 import { podContainers, podVolumes } from "#api/pod-layout.ts";
@@ -9,16 +9,19 @@ import { hasEnded, isDeleting, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type PodTemplateSpec, type ReplicaSet } from "#kube/builtin.ts";
 import type { Plan, PoolChange, PoolPod } from "./observe.ts";
 
-/** A Pod that is done stays so long, for those who read its log and for an assignment on its way; milliseconds. */
+/** How long a finished Pod is kept for log readers and for an assignment in flight, in milliseconds. */
 const lingerMs = 30_000;
-/** An agent that has had its Run is never ready again. So a Pod goes after this time also when nobody here saw that Run. */
+/**
+ * An agent never becomes ready again after its Run. A Pod that is unready for this long is therefore removed, even if the
+ * controller never observed the Run.
+ */
 const unreadyMs = 120_000;
 
 export interface SeenIsolated {
-  /** Fresh Pods that are wanted: the warm ones, and one for each Run that waits. */
+  /** The desired number of unused Pods, which is the warm Pods plus one for each waiting Run. */
   readonly wanted: number;
   readonly max: number;
-  /** Whether a Run was seen at work on the Pod. */
+  /** Whether a running Run was observed on the Pod. */
   readonly wasUsed: (pod: Pod) => boolean;
   readonly sets: readonly {
     readonly set: ReplicaSet;
@@ -28,12 +31,12 @@ export interface SeenIsolated {
 }
 
 /**
- * What the isolated Pods need now.
+ * Determines the changes that the isolated Pods need.
  *
- * S1  a Pod has a Run                                          -> it stays, whatever else changes
- * S2  fewer fresh ones than wanted, and room below max         -> create
- * S3  used, of an old template, not ready for long, or surplus -> drain; without a Pod remove
- * S4  drained for long enough                                  -> remove
+ * - S1: A Pod that has a Run is kept, whatever else changes.
+ * - S2: If there are too few unused Pods and the maximum allows it, create more.
+ * - S3: Drain a Pod that is used, outdated, unready for too long, or surplus. Remove such a ReplicaSet if it has no Pod.
+ * - S4: Remove a Pod that has drained for long enough.
  */
 export function observeIsolated({ wanted, max, wasUsed, sets }: SeenIsolated, now: number): Plan {
   const changes: PoolChange[] = [];
@@ -63,7 +66,7 @@ export function observeIsolated({ wanted, max, wasUsed, sets }: SeenIsolated, no
 
 const warmth = (pod: Pod | undefined) => (pod === undefined ? 0 : isReady(pod) ? 2 : 1);
 
-/** Not while its image is still pulled: only from the start of its containers. */
+/** The time counts from the start of the Pod's containers, so it excludes pulling the image. */
 function unreadySince(pod: Pod): number | undefined {
   const { conditions, containerStatuses } = pod.status ?? {};
   const started = parseTime(containerStatuses?.[0]?.state?.running?.startedAt);
@@ -73,7 +76,10 @@ function unreadySince(pod: Pod): number | undefined {
 
 const stateDirectory = "/agent-state";
 
-/** The template of the pool, without what Pods or their programs would share: a workspace volume that outlives them, and the port of artifacts. */
+/**
+ * Returns the pool's template without the parts that Pods or their programs would share: a workspace volume that outlives them,
+ * and the artifact port.
+ */
 export function isolatedTemplate({ metadata, spec }: PodTemplateSpec): PodTemplateSpec {
   const initContainers = (spec.initContainers ?? []).map((one) =>
     one.name !== podContainers.agent

@@ -12,7 +12,7 @@ interface PodOptions {
   holdsWorkspace?: boolean;
   /** Milliseconds ago. */
   drainingFor?: number;
-  /** Its ReplicaSet was told to let it go first. */
+  /** The Pod is marked so that its ReplicaSet deletes it first. */
   leaving?: boolean;
   deleting?: boolean;
   phase?: "Running" | "Failed";
@@ -54,7 +54,7 @@ const seen = (change: Partial<Seen>): Seen => ({
   ...change,
 });
 
-/** The changes in one word each, so that a table can be read. */
+/** Summarizes each change in one word, to keep the test table readable. */
 function words(given: Seen): string[] {
   return observe(given, now).changes.map((change) => {
     switch (change.kind) {
@@ -230,7 +230,7 @@ test.each(Object.entries(cases))("%s", (_, { given, want }) => {
   expect(words(given)).toEqual(want);
 });
 
-test("the earliest end of a drain is when to look again", () => {
+test("the next pass is due when the earliest drain ends", () => {
   const given = seen({
     current: set("new", 2, [pod("c"), pod("d")]),
     old: [

@@ -3,41 +3,41 @@ import { parseTime } from "#api/time.ts";
 import { hasEnded, isDeleting, isReady as isPodReady } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 
-/** Of Pods with this deletion cost a ReplicaSet lets go first; all others have cost 0. */
+/** A ReplicaSet deletes Pods with this deletion cost first. All other Pods have a cost of 0. */
 export const leavingCost = "-1000";
 
 /** A Pod of the pool and what it holds. */
 export interface PoolPod {
   readonly pod: Pod;
-  /** Runs assigned to it that have not ended. */
+  /** The number of unfinished Runs that are assigned to the Pod. */
   readonly activeRuns: number;
-  /** It holds a workspace whose files are still needed. */
+  /** Whether the Pod holds a workspace whose files are still needed. */
   readonly holdsWorkspace: boolean;
 }
 
 export interface Seen {
   readonly replicas: number;
   readonly drainTimeoutMs: number;
-  /** The ReplicaSet of the current template; undefined before it was made. */
+  /** The ReplicaSet of the current template, or undefined if it has not been created yet. */
   readonly current: { readonly set: ReplicaSet; readonly pods: readonly PoolPod[] } | undefined;
-  /** Those of earlier templates. */
+  /** The ReplicaSets of earlier templates. */
   readonly old: readonly { readonly set: ReplicaSet; readonly pods: readonly PoolPod[] }[];
 }
 
-/** One change to the pool. Each is idempotent and derived again from what is seen. */
+/** One change to the pool. Each change is idempotent, and is recomputed from the observed state. */
 export type PoolChange =
   | { readonly kind: "create"; readonly replicas: number }
-  /** Marks a Pod as draining (it gets no new work), or takes the mark back. */
+  /** Marks a Pod as draining, so that it gets no new work, or removes the mark. */
   | { readonly kind: "drain"; readonly pod: Pod }
   | { readonly kind: "undrain"; readonly pod: Pod }
-  /** Makes the ReplicaSet smaller by exactly these Pods. */
+  /** Scales the ReplicaSet down by exactly these Pods. */
   | { readonly kind: "shrink"; readonly set: ReplicaSet; readonly replicas: number; readonly pods: readonly Pod[] }
   | { readonly kind: "grow"; readonly set: ReplicaSet; readonly replicas: number }
   | { readonly kind: "remove"; readonly set: ReplicaSet };
 
 export interface Plan {
   readonly changes: readonly PoolChange[];
-  /** Milliseconds until a drain ends by its timeout; undefined when nothing waits for that. */
+  /** The milliseconds until a drain times out, or undefined if no drain is waiting for its timeout. */
   readonly nextDeadlineMs: number | undefined;
 }
 
@@ -48,16 +48,16 @@ const drainingSince = ({ pod }: PoolPod) => parseTime(pod.metadata.annotations?.
 const isIdle = (one: PoolPod) => one.activeRuns === 0 && !one.holdsWorkspace;
 
 /**
- * What the pool needs now.
+ * Determines the changes that the pool needs.
  *
- * S1  no ReplicaSet of the current template          -> create it with all replicas
- * S2  old Pods, new ones not ready yet               -> the old ones keep working, as many as are missing
- * S3  old Pods, enough new ones ready                -> the old ones drain, idle ones go
- * S4  more replicas wanted                           -> take drain marks back first, then grow
- * S5  fewer replicas wanted                          -> the emptiest Pods drain, idle ones go
- * S6  a Pod has drained for longer than the timeout  -> it goes with what it holds
- * S7  a busy Pod is not ready, others are to go      -> wait: its ReplicaSet would take that one
- * S8  an old ReplicaSet without Pods                 -> remove it
+ * - S1: If the current template has no ReplicaSet, create it with all replicas.
+ * - S2: While new Pods are not ready, keep as many old Pods working as are missing.
+ * - S3: When enough new Pods are ready, drain the old Pods and delete the idle ones.
+ * - S4: To scale up, first remove drain marks and then add replicas.
+ * - S5: To scale down, drain the emptiest Pods and delete the idle ones.
+ * - S6: Delete a Pod that has drained for longer than the timeout, along with its work.
+ * - S7: If a busy Pod is not ready, wait before deleting others, because its ReplicaSet would delete that Pod instead.
+ * - S8: Remove an old ReplicaSet that has no Pods.
  */
 export function observe(seen: Seen, now: number): Plan {
   if (seen.current === undefined) {
@@ -77,7 +77,7 @@ export function observe(seen: Seen, now: number): Plan {
       changes.push({ kind: "remove", set });
       continue;
     }
-    // A Pod that is not ready serves nobody: it need not wait for its successor.
+    // A Pod that is not ready does no work, so it need not wait for its replacement.
     const kept = living.filter(takesWork).slice(0, missing);
     missing -= kept.length;
     const leaving = living.filter((one) => !kept.includes(one));
@@ -107,7 +107,7 @@ function shapeCurrent(
       ...(grow > 0 ? [{ kind: "grow", set, replicas: asked + grow } as const] : []),
     ];
   }
-  // Replicas for which no Pod exists yet cost nobody anything; the rest follows in the next pass.
+  // Replicas that have no Pod yet are free to remove. The rest follows in the next pass.
   const unborn = Math.min(surplus, Math.max(0, asked - living.length));
   if (unborn > 0) return [{ kind: "shrink", set, replicas: asked - unborn, pods: [] }];
   const staying = living.filter((one) => drainingSince(one) === undefined);
@@ -116,8 +116,8 @@ function shapeCurrent(
 }
 
 /**
- * The Pods of a ReplicaSet that stay until more is changed. Those that its number of replicas has no place for were let
- * go: between that write and their deletion they look alive, and must not be counted a second time.
+ * Returns the Pods of a ReplicaSet that will remain unless something else changes. Pods in excess of its replica count have
+ * already been removed by a scale-down. They look alive until they are deleted, and must not be counted twice.
  */
 function livingOf(set: ReplicaSet, pods: readonly PoolPod[]): PoolPod[] {
   const existing = pods.filter((one) => !isGone(one));
@@ -135,8 +135,8 @@ const markDraining = (pods: readonly PoolPod[]): PoolChange[] =>
   pods.filter((one) => drainingSince(one) === undefined).map(({ pod }) => ({ kind: "drain", pod }));
 
 /**
- * Whether a ReplicaSet would let go of somebody else: it looks at deletion costs only among Pods that are equally ready
- * (`ActivePodsWithRanks` in pkg/controller/controller_utils.go), so a busy Pod that is not ready at the moment would go first.
+ * Whether a ReplicaSet would delete other Pods than the chosen ones. It compares deletion costs only among equally ready Pods
+ * (`ActivePodsWithRanks` in pkg/controller/controller_utils.go), so it would first delete a busy Pod that is briefly not ready.
  */
 function wouldMiss(chosen: readonly PoolPod[], living: readonly PoolPod[]): boolean {
   return chosen.some(isReady) && living.some((one) => !chosen.includes(one) && !isReady(one) && !isIdle(one));
@@ -146,23 +146,23 @@ interface Leave {
   readonly set: ReplicaSet;
   readonly living: readonly PoolPod[];
   readonly leaving: readonly PoolPod[];
-  /** How many the ReplicaSet has before. */
+  /** The ReplicaSet's replica count before the change. */
   readonly replicas: number;
 }
 
-/** Of the draining Pods those that are idle, or out of time, leave their ReplicaSet. */
+/** Removes draining Pods that are idle or have timed out from their ReplicaSet. */
 function letGo({ set, living, leaving, replicas }: Leave, seen: Seen, now: number, deadlines: number[]): PoolChange[] {
   const over: PoolPod[] = [];
   for (const one of leaving) {
     const since = drainingSince(one);
-    // The mark comes first: an assignment on its way could still meet an unmarked Pod.
+    // The Pod must be marked first, because an assignment in flight could still reach an unmarked Pod.
     if (since === undefined) continue;
     const left = since + seen.drainTimeoutMs - now;
     if (isIdle(one) || left <= 0) over.push(one);
     else deadlines.push(left);
   }
   if (wouldMiss(over, living)) {
-    // The busy Pod has the time of a drain to get ready; its change wakes us.
+    // The busy Pod has until the drain timeout to become ready. A change to the Pod triggers another pass.
     const left = Math.max(...over.map((one) => (drainingSince(one) ?? now) + seen.drainTimeoutMs - now));
     if (left > 0) {
       deadlines.push(left);

@@ -7,25 +7,25 @@ import type { Container, Volume } from "#kube/builtin.ts";
  * token or probe.
  */
 export interface ClusterSettings {
-  /** Of the platform's containers; default as Kubernetes chooses by the tag. */
+  /** The pull policy of the kruntimes containers. By default, Kubernetes derives it from the tag. */
   readonly imagePullPolicy: "Always" | "IfNotPresent" | "Never" | undefined;
-  /** Secrets for the platform's image; they must exist in the namespace of each Runtime. */
+  /** Pull Secrets for the kruntimes image. They must exist in each Runtime's namespace. */
   readonly imagePullSecrets: readonly string[];
   /** ClusterRole that agents are bound to in their namespace. */
   readonly agentRole: string;
-  /** Whose run-extension-api and gateway may call agents; absent: nobody may. */
+  /** The installation whose run-extension-api and gateway may call agents. If absent, no caller is allowed. */
   readonly installation?: Installation;
-  /** Of the agent and of the injector. */
+  /** The resources of the agent and the injector. */
   readonly agentResources: {
     readonly requests?: Readonly<Record<string, string>>;
     readonly limits?: Readonly<Record<string, string>>;
   };
 }
 
-/** How long before its expiry does not matter: the kubelet replaces a token when 80 % of its life are over. */
+/** The exact lifetime does not matter, because the kubelet replaces a token after 80% of its lifetime. */
 const tokenSeconds = 3600;
 
-/** Fields of both containers that run the platform's image. */
+/** Returns the fields shared by the two containers that run the kruntimes image. */
 export function platformContainer({ imagePullPolicy, agentResources }: ClusterSettings): Partial<Container> {
   return {
     ...(imagePullPolicy === undefined ? {} : { imagePullPolicy }),
@@ -38,7 +38,10 @@ export function platformContainer({ imagePullPolicy, agentResources }: ClusterSe
 
 const probe = (path: string) => ({ httpGet: { path, port: podPorts.agent } });
 
-/** Flags, mounts and probes of the agent. No startup probe: the kubelet starts `runtime` only after one has passed. */
+/**
+ * The agent's flags, mounts and probes. There is no startup probe, because the kubelet would not start `runtime` until it
+ * passed.
+ */
 export const agentOnCluster = {
   args: [`--port=${podPorts.agent}`],
   mounts: [
@@ -47,16 +50,16 @@ export const agentOnCluster = {
   ],
   fields: {
     ports: [{ name: "agent", containerPort: podPorts.agent }],
-    // A Pod takes Runs as soon as this passes: often, because people wait for it.
+    // A Pod accepts Runs as soon as this probe passes. It runs often, because users are waiting for it.
     readinessProbe: { ...probe("/readyz"), periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 2 },
     livenessProbe: { ...probe("/healthz"), periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 },
   },
 } as const;
 
-/** Before `runtime` is stopped the agent brings its Runs to an end. */
+/** Lets the agent finish its Runs before `runtime` is stopped. */
 export const drainHook = { preStop: probe("/drain") };
 
-/** The token goes where only the agent mounts it. Nothing else in the Pod can speak for it. */
+/** The token is in a volume that only the agent mounts, so nothing else in the Pod can use the agent's identity. */
 export function clusterVolumes(): Volume[] {
   return [
     {

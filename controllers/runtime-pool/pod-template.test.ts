@@ -22,7 +22,7 @@ function runtime(spec: Partial<Runtime["spec"]> = {}): Runtime {
   };
 }
 
-/** The schema leaves Pod specs open; their type names only what our rules read. */
+/** The schema allows any Pod spec, but its type lists only the fields that the validation rules read. */
 const opened = (spec: object) => spec as Runtime["spec"]["template"]["spec"];
 
 const everything: Runtime["spec"] = {
@@ -65,12 +65,15 @@ const cases: Record<string, { spec?: Partial<Runtime["spec"]>; settings: PoolSet
   },
 };
 
-test.each(Object.entries(cases))("the Pod of %s is as committed", async (_, { spec, settings: given, file }) => {
-  const text = stringify(podTemplate(runtime(spec), given), { lineWidth: 0, aliasDuplicateObjects: false });
-  await expect(text).toMatchFileSnapshot(`golden/pod-${file}.yaml`);
-});
+test.each(Object.entries(cases))(
+  "the Pod of %s matches the committed snapshot",
+  async (_, { spec, settings: given, file }) => {
+    const text = stringify(podTemplate(runtime(spec), given), { lineWidth: 0, aliasDuplicateObjects: false });
+    await expect(text).toMatchFileSnapshot(`golden/pod-${file}.yaml`);
+  },
+);
 
-test("only the agent mounts the token, and no token is mounted by itself", () => {
+test("only the agent mounts the token, and no token is mounted automatically", () => {
   const { spec } = podTemplate(runtime(everything), settings);
   const holders = [...(spec.initContainers ?? []), ...spec.containers].filter((container) =>
     container.volumeMounts?.some(({ name, mountPath }) => name === podVolumes.token || mountPath === tokenDirectory),
@@ -79,7 +82,7 @@ test("only the agent mounts the token, and no token is mounted by itself", () =>
   expect(spec.automountServiceAccountToken).toBe(false);
 });
 
-test("the hook that drains is added to what the container has, and the grace period is longer than the drain", () => {
+test("the drain hook is added to the container's hooks, and the grace period exceeds the drain", () => {
   const { spec } = podTemplate(runtime(everything), settings);
   expect(spec.containers[0]?.lifecycle).toEqual({
     postStart: { exec: { command: ["true"] } },
@@ -88,7 +91,7 @@ test("the hook that drains is added to what the container has, and the grace per
   expect(spec.terminationGracePeriodSeconds).toBe(120);
 });
 
-test("the same Runtime gives the same template, so that no Pod is replaced for nothing", () => {
+test("the same Runtime yields the same template, so no Pod is replaced needlessly", () => {
   expect(podTemplate(runtime(everything), settings)).toEqual(podTemplate(runtime(everything), settings));
 });
 
@@ -109,13 +112,13 @@ test("only the agent mounts Secrets and ConfigMaps, read-only, and a Pod starts 
   expect(holders).toEqual(Array(3).fill(`${podContainers.agent} true`));
 });
 
-test("the order of a list is no reason to replace Pods", () => {
+test("reordering a list does not replace Pods", () => {
   expect(podTemplate(runtime({ ...everything, secrets: ["db", "registry-login"] }), settings)).toEqual(
     podTemplate(runtime(everything), settings),
   );
 });
 
-/** Every volume source that the API declares, with a body as Kubernetes wants it. */
+/** Every volume source that the API declares, with a body that Kubernetes accepts. */
 const sources: Record<(typeof workspaceVolumeSources)[number], object> = {
   emptyDir: { medium: "Memory", sizeLimit: "64Mi" },
   persistentVolumeClaim: { claimName: "files" },
@@ -143,7 +146,7 @@ const sources: Record<(typeof workspaceVolumeSources)[number], object> = {
   flocker: { datasetName: "runs" },
 };
 
-test.each(Object.entries(sources))("a workspace of %s is that volume of the Pod, and no other", (source, body) => {
+test.each(Object.entries(sources))("a workspace of %s becomes exactly that volume of the Pod", (source, body) => {
   const { spec } = podTemplate(runtime({ workspace: { [source]: body } }), settings);
   const found = spec.volumes?.filter(({ name }) => name === podVolumes.workspace);
   expect(found).toEqual([{ name: podVolumes.workspace, [source]: body }]);

@@ -10,22 +10,22 @@ import { agentOnCluster, type ClusterSettings, clusterVolumes, drainHook, platfo
 import { references } from "./references.ts";
 import { podAnnotations } from "./service-account-annotations.ts";
 
-/** What the operator chooses for all pools. */
+/** The operator's settings for all pools. */
 export interface PoolSettings {
-  /** Image of the platform: agent and injector. */
+  /** The kruntimes image, which the agent and the injector run. */
   readonly image: string;
-  /** UID of Namespace kube-system: marks the artifacts of this cluster. */
+  /** The UID of the kube-system Namespace, which marks this cluster's artifacts. */
   readonly clusterUid: string;
-  /** Milliseconds between two sweeps of a Runtime's artifacts; the agent knows the default. */
+  /** The interval between sweeps of a Runtime's artifacts, in milliseconds. The agent supplies the default. */
   readonly sweepIntervalMs?: number;
   /** Absent for a local cluster. */
   readonly cluster?: ClusterSettings;
 }
 
-/** The user and group of all containers of a Pod, unless the template says otherwise at Pod level. */
+/** The user and group of all containers in a Pod, unless the template overrides them at the Pod level. */
 const defaultUser = 65532;
 
-/** Grace period beyond the drain timeout, for the agent to end what is left and write it down. */
+/** The extra grace period after the drain timeout, in which the agent ends the remaining Runs and records their results. */
 const graceAfterDrainMs = 30_000;
 
 const socket = `${podPaths.socket}/executor.sock`;
@@ -34,8 +34,8 @@ const logSpool = "/log-spool";
 const keepsLogs = ({ spec }: Runtime) => logBudgetOf(spec) > 0;
 
 /**
- * The Pod template of a Runtime's pool: the user's template with our executor as the command of the container
- * `runtime`, the agent as a native sidecar, and the injector that brings the executor into the image.
+ * Builds the Pod template of a Runtime's pool from the user's template. It makes the executor the command of the `runtime`
+ * container, adds the agent as a native sidecar, and adds the injector that supplies the executor.
  */
 export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTemplateSpec {
   const { template } = runtime.spec;
@@ -146,7 +146,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
       { name: "POD_NAMESPACE", valueFrom: { fieldRef: { fieldPath: "metadata.namespace" } } },
       { name: "POD_UID", valueFrom: { fieldRef: { fieldPath: "metadata.uid" } } },
       ...(installation ? [{ name: "POD_IP", valueFrom: { fieldRef: { fieldPath: "status.podIP" } } }] : []),
-      // Node has four threads for files, and a volume that hangs takes one for each transfer: the others go on.
+      // Node has four threads for file I/O, and a hung volume blocks one per transfer. More threads let other work continue.
       { name: "UV_THREADPOOL_SIZE", value: "16" },
     ],
     volumeMounts: [
@@ -162,7 +162,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
   };
 }
 
-/** A container of the template as namespaces labelled `restricted` want it, unless it says otherwise. */
+/** Applies the settings that `restricted` namespaces require to a template's container, unless the container overrides them. */
 const unprivileged = (container: Container): Container => ({
   ...container,
   securityContext: {
@@ -172,7 +172,7 @@ const unprivileged = (container: Container): Container => ({
   },
 });
 
-/** The user's container; it keeps all but command, arguments and the paths that we mount. */
+/** Builds the user's container. It keeps everything except the command, the arguments and the paths that kruntimes mounts. */
 function server(runtime: Runtime, container: Container, cluster: ClusterSettings | undefined): Container {
   const { interpreter, command } = runtime.spec.server ?? {};
   return {
@@ -195,7 +195,7 @@ function server(runtime: Runtime, container: Container, cluster: ClusterSettings
   };
 }
 
-/** Those of the template, and those for our own image. */
+/** Combines the template's pull Secrets with the pull Secrets for the kruntimes image. */
 function pullSecrets(user: PodTemplateSpec["spec"], { imagePullSecrets }: ClusterSettings): Open {
   const theirs = (user.imagePullSecrets ?? []) as readonly { readonly name?: string }[];
   const missing = imagePullSecrets.filter((name) => !theirs.some((one) => one.name === name));
@@ -214,7 +214,7 @@ function volumes(runtime: Runtime): Volume[] {
   return [...made, ...store, ...references(runtime.spec).map((one) => one.volume)];
 }
 
-/** A lost node frees its Pods after a minute instead of five, unless the template decides that itself. */
+/** Evicts Pods from a lost node after one minute instead of five, unless the template sets its own tolerations for that. */
 function withUnreachable(tolerations: readonly Record<string, unknown>[]): Record<string, unknown>[] {
   const key = "node.kubernetes.io/unreachable";
   if (tolerations.some((toleration) => toleration.key === key)) return [...tolerations];

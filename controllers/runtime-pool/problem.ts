@@ -1,13 +1,13 @@
 import type { Reason } from "#api/reasons.ts";
 import { StatusError } from "#kube/transport.ts";
 
-/** What keeps a pool from being as its Runtime wants it, and will not get better by trying again at once. */
+/** A problem that keeps a pool from matching its Runtime, and that an immediate retry will not fix. */
 export interface Problem {
   readonly reason: Reason;
   readonly message: string;
 }
 
-/** How long after a problem the pool tries again although nothing that it watches has changed, in milliseconds. */
+/** How long the pool waits before retrying after a problem, even if nothing that it watches has changed, in milliseconds. */
 export const problemRetryMs = 15_000;
 
 /**

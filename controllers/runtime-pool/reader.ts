@@ -1,4 +1,6 @@
-/** The Pod that reads the store of a Runtime whose pool has none that could: the agent alone, with its identity and for a while. */
+/**
+ * A temporary Pod that reads a Runtime's store when no Pod of the pool can. It runs only the agent, with the agent's identity.
+ */
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
 import { podContainers, podVolumes } from "#api/pod-layout.ts";
@@ -9,7 +11,7 @@ import type { Plan } from "./observe.ts";
 /** Used instead of a template hash for the reader's ReplicaSet, which is not part of the pool. */
 export const readerHash = "reader";
 
-/** It is there for as long as an annotation of the Runtime asks for it. */
+/** The reader exists for as long as an annotation on the Runtime requests it. */
 export function observeReader({ metadata, spec }: Runtime, set: ReplicaSet | undefined, now: number): Plan {
   const left = (parseTime(metadata.annotations?.[annotations.readUntil]) ?? now) - now;
   if (spec.artifactStore !== undefined && left > 0)
@@ -17,7 +19,7 @@ export function observeReader({ metadata, spec }: Runtime, set: ReplicaSet | und
   return { changes: set === undefined ? [] : [{ kind: "remove", set }], nextDeadlineMs: undefined };
 }
 
-/** @param pool the template of the pool, of which it keeps placement and user */
+/** @param pool the pool's template, from which the reader inherits its placement and user */
 export function readerTemplate(pool: PodTemplateSpec): PodTemplateSpec {
   const { initContainers = [], volumes = [], ...spec } = pool.spec;
   const containers = initContainers
@@ -34,7 +36,7 @@ export function readerTemplate(pool: PodTemplateSpec): PodTemplateSpec {
       ...spec,
       containers,
       volumes: volumes.filter(({ name }) => mounted.has(name)),
-      // Nobody opens this gate: the Pod is never ready, so it gets neither Runs nor workspaces.
+      // Nothing satisfies this gate, so the Pod is never ready and gets no Runs or workspaces.
       readinessGates: [{ conditionType: "kruntimes.io/takes-runs" }],
     },
   };

@@ -8,7 +8,7 @@ interface Mounted {
   readonly mount: VolumeMount;
 }
 
-/** Readable for the group of the Pod, which the agent has; nobody else mounts it. */
+/** Readable by the Pod's group, which the agent belongs to. No other container mounts it. */
 const mode = 0o440;
 
 /**
@@ -18,13 +18,13 @@ const mode = 0o440;
  */
 export function references(spec: Pick<RuntimeSpec, "secrets" | "configMaps">): readonly Mounted[] {
   return (["Secret", "ConfigMap"] as const).flatMap((kind) =>
-    // In order, so that the same list in another order is the same template.
+    // Sort the names, so that reordering the list does not change the template.
     [...(spec[listedIn[kind]] ?? [])].sort().map((name, index) => mounted(kind, name, index)),
   );
 }
 
 function mounted(kind: ReferenceKind, name: string, index: number): Mounted {
-  // Names of volumes are shorter than those of Secrets.
+  // Volume names have a lower length limit than Secret names.
   const volume = `kruntimes-${kind.toLowerCase()}-${index}`;
   const rest = { optional: true, defaultMode: mode };
   return {

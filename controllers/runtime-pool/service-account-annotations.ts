@@ -16,7 +16,7 @@ export function serviceAccountAnnotations(runtime: Runtime): Annotations | undef
   return wanted && { ...wanted, [annotations.managedAnnotations]: Object.keys(wanted).sort().join(",") };
 }
 
-/** The annotations that the controller set earlier and that are no longer wanted, as a merge patch that removes them. */
+/** Returns a merge patch that removes the annotations that the controller set earlier and no longer wants. */
 export function staleAnnotations(live: KubeObject, wanted: New<KubeObject>): Readonly<Record<string, null>> {
   const managed = live.metadata.annotations?.[annotations.managedAnnotations];
   if (managed === undefined) return {};

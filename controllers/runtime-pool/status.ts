@@ -11,10 +11,10 @@ import type { Problem } from "./problem.ts";
 const isLiving = (pod: Pod) => !isDeleting(pod) && !hasEnded(pod);
 
 /**
- * The status of a Runtime whose pool looks like that.
+ * Computes a Runtime's status from the observed pool.
  *
- * @param problem what the last pass met when it changed the pool
- * @param isolated no replicas, but their Runs and their troubles count
+ * @param problem the problem that the last pass encountered while changing the pool
+ * @param isolated the isolated Pods, which are not replicas but whose Runs and problems count
  */
 export function statusOf(
   runtime: Runtime,
@@ -55,17 +55,17 @@ export function statusOf(
   };
 }
 
-/** Why the ReplicaSet gets no Pods: a quota, a policy of the namespace, a field that Kubernetes does not take. */
+/** Explains why the ReplicaSet cannot create Pods, such as a quota, a namespace policy, or a field that Kubernetes rejects. */
 function refusedPods(current: Seen["current"]): Problem | undefined {
   const failure = conditionOf(current?.set.status?.conditions, "ReplicaFailure");
   if (failure?.status !== "True") return undefined;
   return { reason: "TemplateRefused", message: failure.message ?? failure.reason ?? "no Pod can be created" };
 }
 
-/** States of a container on its way that are no trouble. */
+/** The waiting reasons of a starting container that do not indicate a problem. */
 const onTheWay: ReadonlySet<string | undefined> = new Set([undefined, "ContainerCreating", "PodInitializing"]);
 
-/** Why a Pod cannot be placed or a container cannot run, in the words of Kubernetes. */
+/** Returns Kubernetes' explanation of why a Pod cannot be scheduled or a container cannot run. */
 function failingPod(living: readonly PoolPod[]): Problem | undefined {
   for (const { pod } of living) {
     const { conditions, initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};

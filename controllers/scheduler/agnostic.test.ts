@@ -2,7 +2,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-test("the scheduler knows of no workflow and of no rights: it places Runs, whoever has made them", async () => {
+test("the scheduler knows nothing of workflows or permissions, and schedules Runs from any creator", async () => {
   const files = await readdir(import.meta.dirname, { recursive: true });
   const sources = files.filter((file) => file.endsWith(".ts") && !file.endsWith(".test.ts"));
   expect(sources.length).toBeGreaterThan(20);

@@ -11,7 +11,7 @@ import type { Client } from "#kube/resource.ts";
 import type { Objects } from "./objects.ts";
 import { poolKey } from "./workload.ts";
 
-/** The watches of the scheduler: one for each kind. */
+/** The scheduler's watches, one per kind. */
 export interface Caches {
   readonly runs: Informer<Run>;
   readonly runtimes: Informer<Runtime>;
@@ -25,7 +25,7 @@ export interface CacheDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Only this namespace; default all. */
+  /** Restricts the watches to this namespace. Defaults to all namespaces. */
   readonly namespace?: string;
 }
 
@@ -56,7 +56,7 @@ export function objectsOf(caches: Caches): Objects {
   };
 }
 
-// What placement does not read is not kept: a Run may bring 256 KiB of script, and there may be 100,000 Runs.
+// Fields that scheduling does not read are dropped, because a Run can have a 256 KiB script and there can be 100,000 Runs.
 
 export function trimRun(run: Run): Run {
   const { source, env = [], artifactInputs: _inputs, mode, ...spec } = run.spec;

@@ -1,12 +1,12 @@
 import type { RunStatus } from "#api/kinds/run.ts";
 import { DueSet } from "./due-set.ts";
 
-/** A Run that stays Scheduled for this long by our own clock is taken back. */
+/** A Run that stays Scheduled for this long, by the scheduler's clock, is unassigned. */
 export const claimMs = 15_000;
 
 /**
- * Scheduled Runs that no agent has claimed yet. The time counts from when this scheduler saw the assignment, by its own clock: no
- * other clock is trusted, and after a restart every agent gets the whole time again.
+ * Tracks Scheduled Runs that no agent has claimed yet. The time counts from when this scheduler observed the assignment. No
+ * other clock is trusted, and after a restart every agent gets the full time again.
  */
 export class Claims {
   readonly #due = new DueSet();
@@ -21,7 +21,7 @@ export class Claims {
     return this.#epochs.get(uid);
   }
 
-  /** The state of a Run; a deadline runs on while the assignment is the same. */
+  /** Records the state of a Run. A deadline keeps running while the assignment is unchanged. */
   seen(uid: string, { phase, assignmentEpoch: epoch = 0 }: Partial<RunStatus>, now: number): void {
     if (phase !== "Scheduled") {
       this.forget(uid);
@@ -37,12 +37,15 @@ export class Claims {
     this.#due.delete(uid);
   }
 
-  /** Looks at an assignment again at that time: taking it back did not succeed. */
+  /** Rechecks an assignment at the given time, after an attempt to undo it has failed. */
   again(uid: string, at: number): void {
     if (this.#epochs.has(uid) && this.#due.get(uid) === undefined) this.#due.set(uid, at);
   }
 
-  /** A Run whose time is over; it stays known, so that the same assignment gets no second deadline by itself. */
+  /**
+   * Returns a Run whose deadline has passed. The Run stays tracked, so the same assignment does not automatically get a second
+   * deadline.
+   */
   take(now: number): string | undefined {
     return this.#due.take(now);
   }

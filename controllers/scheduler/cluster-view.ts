@@ -88,7 +88,8 @@ export class ClusterView implements World {
   workspaceChanged(old: PersistentWorkspace | undefined, next: PersistentWorkspace | undefined): void {
     const metadata = (next ?? old)?.metadata;
     if (metadata === undefined || jsonEqual(old && bindingOf(old), next && bindingOf(next))) return;
-    // Not only the pool of its Runtime: a Run that names another Runtime than its workspace waits in the pool of that other one.
+    // Wake the whole namespace, because a Run that names a different Runtime than its workspace waits in that other Runtime's
+    // pool.
     this.#waker.wakeNamespace(metadata.namespace ?? "", workspaceTopic(metadata.name));
   }
 
@@ -126,7 +127,7 @@ function viewRuntime(runtime: Runtime): RuntimeView {
   };
 }
 
-/** What a placement depends on; usage counts and times change often and matter to nobody here. */
+/** Returns the fields that scheduling depends on. Usage counts and times change often and are irrelevant here. */
 function bindingOf({ metadata, spec, status }: PersistentWorkspace) {
   return {
     uid: metadata.uid,

@@ -10,33 +10,36 @@ import { defaultPlugins } from "./plugins.ts";
 import { write } from "./writer.ts";
 
 export interface SchedulerDeps extends CacheDeps {
-  /** Status writes at the same time; default 25. More make an API server on two cores slower, not faster. */
+  /** The maximum number of concurrent status writes. Defaults to 25, because more make a two-core API server slower. */
   readonly maxWrites?: number;
-  /** Filters and scores; default {@link defaultPlugins}. */
+  /** The filters and scores. Defaults to {@link defaultPlugins}. */
   readonly plugins?: Plugins;
 }
 
 export interface Scheduler {
-  /** Fills the caches, then places Runs; resolves when that begins, or when the signal is aborted first. Called once. */
+  /**
+   * Syncs the caches and then starts scheduling Runs. Resolves when scheduling starts, or when the signal is aborted. Call it
+   * once.
+   */
   start(signal: AbortSignal): Promise<void>;
-  /** Makes no more decisions and waits for the writes that are under way. */
+  /** Stops making decisions and waits for the writes in flight. */
   stop(): Promise<void>;
   metrics(): SchedulerMetrics;
 }
 
-/** Of the writes at the same time, so many may only tell why Runs wait: telling must not delay placing. */
+/** The maximum number of concurrent writes that only report why Runs are waiting. Reporting must not delay scheduling. */
 const maxReports = 5;
 
-/** Pause after the API server failed, in milliseconds; doubled by each further failure. */
+/** The delay after an API server failure, in milliseconds. It doubles with each further failure. */
 const backoffBaseMs = 100;
 const backoffMaxMs = 10_000;
 
-/** A timer beyond about 24.8 days fires at once in Node. */
+/** In Node, a timer of more than about 24.8 days fires immediately. */
 const longestSleepMs = 3_600_000;
 
 /**
- * Places Pending Runs on Runtime Pods. Decisions are made one after the other in memory; their writes run side by side, each with a
- * reservation that is given back when the write does not succeed.
+ * Creates the scheduler, which assigns Pending Runs to Runtime Pods. Decisions are made sequentially in memory. Their writes run
+ * concurrently, and each holds a reservation that is released if the write fails.
  */
 export function createScheduler(deps: SchedulerDeps): Scheduler {
   const { client, clock, random, logger } = deps;
@@ -45,7 +48,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
   const counters = newCounters();
   const engine = new Engine(objectsOf(caches), deps.plugins ?? defaultPlugins, clock, counters);
   const stopping = new AbortController();
-  /** The last write of each Run: two writes of one Run never overlap. */
+  /** The latest write for each Run. Two writes for the same Run never overlap. */
   const writes = new Map<string, Promise<void>>();
   let inFlight = 0;
   let reporting = 0;
@@ -66,7 +69,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
     kick();
   }
 
-  /** Decides soon: after all that is known by now has been noted. */
+  /** Schedules a round of decisions for after the pending events have been processed. */
   function kick(): void {
     if (!running || kicked) return;
     kicked = true;
@@ -88,7 +91,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
     if (due !== undefined) wakeAt(due);
   }
 
-  /** Begins a write for each decision; "more" when watch events and answers should get a chance to come in between. */
+  /** Starts a write for each decision. Returns "more" to let watch events and responses be processed before it continues. */
   function decideAll(): "more" | undefined {
     while (inFlight < maxWrites) {
       const task = engine.next(reporting < maxReports);
@@ -144,7 +147,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
     else logger.debug(`scheduler: ${intent.kind}`, { run: run.key, runUid: run.uid, ...intent });
   }
 
-  /** The API server is ill or asks for patience: everybody waits, or every Pending Run would try in its turn. */
+  /** Backs off globally when the API server is failing or throttling. Otherwise every Pending Run would try in turn. */
   function onTrouble(error: StatusError | TransportError): void {
     troubles++;
     const asked = "retryAfterMs" in error ? (error.retryAfterMs ?? 0) : 0;

@@ -8,19 +8,19 @@ const ask = (world: SmallWorld, options: RunOptions = {}): Decision =>
   decide(makeWorkload("a", options), world, defaultPlugins);
 const x = { labels: { team: "x" } };
 
-/** Pods that are full, by name, and Pods in other states. */
+/** Builds full Pods with the given names, plus Pods in other states. */
 function busy(names: string[], ...others: ReturnType<typeof makeView>[]): SmallWorld {
   const world = new SmallWorld(...names.map((name) => makeView(name, { runs: 1 })), ...others);
   for (const name of names) world.put(name, makeWorkload(`on-${name}`));
   return world;
 }
 
-test("the least loaded Pod is chosen, equals by name", () => {
+test("the least loaded Pod is chosen, with ties broken by name", () => {
   const world = new SmallWorld("c", "b", "a").put("a", makeWorkload("r"));
   expect(ask(world)).toMatchObject({ kind: "place", slot: { view: { name: "b" } } });
 });
 
-test("a wish is worth more than load, but not a full Pod", () => {
+test("a preference outweighs load, but not a full Pod", () => {
   const spec = prefers([[1, x.labels]]);
   const half = new SmallWorld("p", "q").put("p", makeWorkload("r", x));
   expect(ask(half, { spec })).toMatchObject({ kind: "place", slot: { view: { name: "p" } } });
@@ -28,13 +28,13 @@ test("a wish is worth more than load, but not a full Pod", () => {
   expect(ask(half, { spec })).toMatchObject({ kind: "place", slot: { view: { name: "q" } } });
 });
 
-test("a wished-for Pod is found among a thousand emptier ones", () => {
+test("a preferred Pod is found among a thousand emptier ones", () => {
   const names = Array.from({ length: 1000 }, (_, i) => `p${i}`);
   const world = new SmallWorld(...names).put("p777", makeWorkload("r", x));
   expect(ask(world, { spec: prefers([[1, x.labels]]) })).toMatchObject({ slot: { view: { name: "p777" } } });
 });
 
-test("a Pod that let an assignment lie is taken only when no other fits", () => {
+test("a Pod that failed to claim a Run is chosen only if no other Pod fits", () => {
   const world = new SmallWorld("p", "q").put("q", makeWorkload("r"));
   world.ledger.setUnresponsive("ns/uid-p", true);
   expect(ask(world)).toMatchObject({ slot: { view: { name: "q" } } });
@@ -173,7 +173,7 @@ test.each(Object.entries(waits))("waits: %s", (_, { world, run, reason, message,
   expect(ask(world, run)).toMatchObject({ kind: "wait", reason, message, topics, hopeless });
 });
 
-test("a full Pod is worth keeping free only while its Runtime stays", () => {
+test("a full Pod is worth reserving only while its Runtime exists", () => {
   const world = busy(["p"]);
   const isWorthIt = () => lacksOnlyCapacity(makeWorkload("a"), world.pod("p"), world, defaultPlugins);
   expect(isWorthIt()).toBe(true);

@@ -5,15 +5,15 @@ import { podsOfCohort, type Snapshot, takeSnapshot, type World } from "./snapsho
 import type { Workload } from "./workload.ts";
 
 /**
- * Pods that pass all filters are compared up to this number; then the search ends. It goes from the emptiest Pod to the fullest,
- * so more of them would hardly be better. Kubernetes compares at least 100 nodes of a large cluster for the same reason.
+ * The search stops after this many Pods have passed all filters. It goes from the emptiest Pod to the fullest, so further Pods
+ * are unlikely to be better. Kubernetes similarly limits its search in a large cluster, to at least 100 nodes.
  */
 export const maxCompared = 64;
 
 export type Decision =
   | { readonly kind: "place"; readonly slot: Slot }
   | ({ readonly kind: "wait" } & Waiting)
-  /** None of the Pods that were to be tried takes it; the others were not asked. `byLabels` as in {@link Waiting}. */
+  /** None of the selected Pods accepts the Run, and the other Pods were not tried. For `byLabels`, see {@link Waiting}. */
   | { readonly kind: "refused"; readonly byLabels: boolean };
 
 /**
@@ -62,7 +62,7 @@ function firstVerdict(plugins: Plugins, run: Workload, pod: Slot, snapshot: Snap
   return undefined;
 }
 
-/** Pods that can do at all, in the order in which they are tried. Most Runs can go anywhere; some only to few Pods. */
+/** Yields the eligible Pods in the order in which they are tried. Most Runs can use any Pod, but some are limited to a few. */
 function* candidates({ pool, workspace, affinity }: Snapshot): Generator<Slot, void, void> {
   if (workspace?.kind === "bound") {
     yield workspace.slot;
@@ -73,7 +73,7 @@ function* candidates({ pool, workspace, affinity }: Snapshot): Generator<Slot, v
     yield* known(bound.keys());
     return;
   }
-  // Wished-for Pods first, since the search ends before it has seen all.
+  // Preferred Pods come first, because the search stops before it has seen every Pod.
   const wished = new Set(affinity.preferred.flatMap(({ pods }) => [...pods.keys()]));
   yield* known(wished);
   for (const slot of pool.byLoad()) if (!wished.has(slot.key)) yield slot;
@@ -90,7 +90,7 @@ function canBeHeld(verdict: Refusal, pod: Slot): boolean {
   return verdict.reason === "InsufficientCapacity" && verdict.lasting !== true && pod.heldFor === undefined;
 }
 
-/** The highest sum of weighted scores; equals by Pod name, so that the same world gives the same choice. */
+/** Returns the Pod with the highest sum of weighted scores. Ties are broken by Pod name, so the choice is deterministic. */
 function best(plugins: Plugins, run: Workload, pods: readonly Slot[], snapshot: Snapshot): Slot | undefined {
   let top: Slot | undefined;
   let most = Number.NEGATIVE_INFINITY;

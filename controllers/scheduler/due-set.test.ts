@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { DueSet } from "./due-set.ts";
 
-test("keys come out when their latest due time has come, the earliest first", () => {
+test("keys are returned at their most recently set due time, earliest first", () => {
   const key = fc.constantFrom("a", "b", "c", "d");
   const step = fc.oneof(
     fc.record({ kind: fc.constant("set" as const), key, due: fc.integer({ min: 0, max: 20 }) }),

@@ -5,7 +5,10 @@ interface Position {
   readonly due: number;
 }
 
-/** Keys with a due time each. Setting, deleting and taking cost O(log n); old positions in the heap are void, not searched. */
+/**
+ * A set of keys, each with a due time. Setting, deleting and taking are O(log n). Outdated heap entries are skipped instead of
+ * being searched for.
+ */
 export class DueSet {
   readonly #due = new Map<string, number>();
   readonly #heap = new Heap<Position>((a, b) => a.due < b.due);
@@ -18,7 +21,7 @@ export class DueSet {
     return this.#due.get(key);
   }
 
-  /** Sets the due time of a key, later or earlier than before. */
+  /** Sets the due time of a key, which may be earlier or later than before. */
   set(key: string, due: number): void {
     if (this.#due.get(key) === due) return;
     this.#due.set(key, due);
@@ -39,7 +42,7 @@ export class DueSet {
     return undefined;
   }
 
-  /** Takes out one key whose time has come, the earliest first. */
+  /** Removes and returns the earliest key that is due. */
   take(now: number): string | undefined {
     const due = this.next();
     if (due === undefined || due > now) return undefined;

@@ -5,11 +5,11 @@ import { defaultPlugins } from "./plugins.ts";
 import { crowd, decideAll, shapes } from "./testing/crowd.ts";
 
 const size = { pods: 300, runs: 1500 };
-/** Ends of Runs that are followed up. */
+/** The number of Run completions that the test measures. */
 const ends = 50;
 
-/** What decides how long a decision takes: the Pods that it looks at. `npm run bench:scheduler` prints what that comes to. */
-test.each(Object.entries(shapes))("a decision looks at few of many Pods: %s", (what, shape) => {
+/** The cost of a decision depends on the number of Pods that it examines. `npm run bench:scheduler` prints the actual times. */
+test.each(Object.entries(shapes))("a decision examines only a few of many Pods: %s", (what, shape) => {
   let looks = 0;
   const [first, ...others] = defaultPlugins.filters;
   if (first === undefined) throw new Error("no filter");
@@ -26,11 +26,11 @@ test.each(Object.entries(shapes))("a decision looks at few of many Pods: %s", (w
   decideAll(cluster, (task) => placed.push(task));
   expect(placed.length).toBeGreaterThan(size.pods / 2);
   const isApart = what === "spread by required anti-affinity";
-  // Those that it compares, and full ones on the way to them. Who must be apart from others has to ask more of them.
+  // This counts the compared Pods and the full Pods examined before them. A Run with anti-affinity has to examine more.
   expect(looks / placed.length).toBeLessThan(isApart ? size.pods : 2 * maxCompared);
 
   for (const task of placed) cluster.perform(task);
-  // Each end frees a place on one of the full Pods, and the next one in order takes it.
+  // Each completion frees a slot on one of the full Pods, and the next Run in the queue takes it.
   looks = 0;
   for (const { run } of placed.slice(0, ends)) {
     cluster.setStatus(run.key, { phase: "Succeeded" });

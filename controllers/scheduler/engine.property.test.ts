@@ -13,7 +13,7 @@ import { workloadOf } from "./workload.ts";
 
 const x = { team: "x" };
 
-/** The kinds of Runs that come: plain ones most often. */
+/** The kinds of Runs to generate. Plain Runs are the most common. */
 const shapes: readonly RunOptions[] = [
   {},
   {},
@@ -90,7 +90,7 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 const podOf = (name: string, ready: boolean, draining = false) =>
   makePod(name, { capacity: { runs: 2, gpu: 1 }, ready, draining, isolated: name === "own" });
 
-/** Made anew it has the same name and another UID. */
+/** A recreated workspace has the same name and a different UID. */
 function workspaceOn(pod: string, phase: PersistentWorkspaceStatus["phase"] = "Bound", uid = 0): PersistentWorkspace {
   const bound = { runtime: "bash", boundPod: pod, boundPodUID: `uid-${pod}` };
   const made = makeWorkspace("ws", { phase, ...(phase === "Pending" ? {} : bound) });
@@ -172,7 +172,7 @@ function act(cluster: FakeCluster, one: Step, number: number): void {
   }
 }
 
-/** By the objects as they are: no Pod holds more than it has. */
+/** Asserts that, according to the actual objects, no Pod exceeds its capacity. */
 function expectWithinCapacity(cluster: FakeCluster): void {
   for (const name of podNames) {
     const active = [...cluster.runs.truth.values()].filter(
@@ -189,7 +189,7 @@ function expectWithinCapacity(cluster: FakeCluster): void {
   }
 }
 
-/** Once everything is known and done, whoever waits would be refused by a scheduler that starts anew. */
+/** Asserts that, after everything has settled, a fresh scheduler could not schedule any of the waiting Runs either. */
 function expectNobodyForgotten(cluster: FakeCluster): void {
   const ledger = new Ledger();
   const runtime = cluster.runtimes.truth.get("ns/bash");
@@ -208,11 +208,11 @@ function expectNobodyForgotten(cluster: FakeCluster): void {
   };
   const waiting = [...cluster.runs.truth.values()].filter((run) => (run.status?.phase ?? "Pending") === "Pending");
   const forgotten = waiting.filter((run) => decide(workloadOf(run, 0), world, defaultPlugins).kind === "place");
-  // A Pod may be kept free for one that waits for more room; then smaller ones wait although they would fit.
+  // A Pod may be reserved for a Run that needs more capacity. Smaller Runs then wait even though they would fit.
   if (cluster.engine.ledger.holding === 0) expect(forgotten.map((run) => run.metadata.name)).toEqual([]);
 }
 
-test("with late watches, lost writes, Pods that come and go and workspaces that are made anew: capacity holds, and nobody who could run is left waiting", () => {
+test("no Pod is overcommitted and no Run is stranded, despite late watches, lost writes and Pod or workspace churn", () => {
   let holds = 0;
   fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 150 }), (steps) => {
@@ -224,7 +224,7 @@ test("with late watches, lost writes, Pods that come and go and workspaces that 
         expectWithinCapacity(cluster);
       }
       for (const task of cluster.tasks.splice(0)) cluster.perform(task);
-      // Long enough for every back-off, short enough that nothing is taken back and placed for ever.
+      // Long enough for every back-off, but short enough that Runs are not unassigned and reassigned forever.
       for (let round = 0; round < 6; round++) {
         cluster.elapse(14_000);
         for (const [key, { status }] of cluster.runs.truth) {
@@ -241,5 +241,5 @@ test("with late watches, lost writes, Pods that come and go and workspaces that 
     }),
     { numRuns: 400 },
   );
-  expect(holds).toBeLessThan(400); // the check above is not skipped all the time
+  expect(holds).toBeLessThan(400); // the check above is not always skipped
 });

@@ -12,7 +12,7 @@ import {
 } from "./testing/builders.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";
 
-/** A cluster with Runtime `bash` and ready Pods of so many places each. */
+/** Creates a cluster with the Runtime `bash` and ready Pods with the given numbers of slots. */
 function cluster(pods: Record<string, number>, options: PodOptions = {}): FakeCluster {
   const made = new FakeCluster().withRuntime({ runs: 2 });
   for (const [name, runs] of Object.entries(pods)) made.pods.set(makePod(name, { capacity: { runs }, ...options }));
@@ -36,7 +36,7 @@ function end(on: FakeCluster, name: string): void {
   on.setStatus(`ns/${name}`, { phase: "Succeeded" });
 }
 
-test("a Run with isolation: Pod waits for a fresh Pod; nobody joins it, and nobody comes after it", () => {
+test("a Run with isolation: Pod waits for a fresh Pod, which no other Run ever uses", () => {
   const c = cluster({ p: 1 });
   create(c, "s", { spec: { isolation: "Pod" } });
   c.settle();
@@ -57,7 +57,7 @@ test("a Run with isolation: Pod waits for a fresh Pod; nobody joins it, and nobo
   expect([podOf(c, "b"), podOf(c, "t")]).toEqual([undefined, "next"]);
 });
 
-test("when the one that a Pod was kept free for goes away, the others get it", () => {
+test("a reserved Pod is released to other Runs when the Run it was reserved for is deleted", () => {
   const c = cluster({ p: 2 });
   for (let i = 0; i < 2; i++) create(c, `s${i}`);
   c.settle();
@@ -78,7 +78,7 @@ test("when the one that a Pod was kept free for goes away, the others get it", (
   expect(statusOf(c, waiting ?? "")?.phase).toBe("Scheduled");
 });
 
-test("a Pod is no longer kept free for a Run that has lost the company that it needs", () => {
+test("a Pod is no longer reserved for a Run whose required affinity it stops satisfying", () => {
   const c = cluster({ p: 2 });
   create(c, "member", { labels: { app: "db" } });
   create(c, "other");
@@ -98,7 +98,7 @@ test("a Pod is no longer kept free for a Run that has lost the company that it n
   expect(podOf(c, "late")).toBe("p");
 });
 
-test("a Pod that is kept free is open at once to a Run of higher priority, though all of its kind wait", () => {
+test("a reserved Pod is immediately open to a higher-priority Run, even if its class is blocked", () => {
   const c = cluster({ p: 3 });
   create(c, "old", { requests: { runs: 2 } });
   create(c, "large", { requests: { runs: 3 } });
@@ -108,13 +108,13 @@ test("a Pod that is kept free is open at once to a Run of higher priority, thoug
   c.engine.ledger.hold(makeWorkload("large", { created: 0 }), p);
   create(c, "late");
   c.settle();
-  expect(podOf(c, "late")).toBeUndefined(); // one place is free, but kept
+  expect(podOf(c, "late")).toBeUndefined(); // one slot is free, but reserved
   create(c, "urgent", { spec: { priority: 1 } });
   c.settle();
   expect([podOf(c, "late"), podOf(c, "urgent")]).toEqual([undefined, "p"]);
 });
 
-test("a Pod that let an assignment lie is avoided until it claims again", () => {
+test("a Pod that failed to claim a Run is avoided until it claims again", () => {
   const c = cluster({ p: 4, q: 4 });
   create(c, "a");
   c.settle();
@@ -124,7 +124,7 @@ test("a Pod that let an assignment lie is avoided until it claims again", () => 
   for (const name of ["b", "c"]) create(c, name);
   c.settle();
   expect([podOf(c, "b"), podOf(c, "c")]).toEqual(["q", "q"]);
-  create(c, "d"); // q has room for one more only
+  create(c, "d"); // q has capacity for only one more
   create(c, "e");
   c.settle();
   expect([podOf(c, "d"), podOf(c, "e")]).toEqual(["q", "p"]);
@@ -135,7 +135,7 @@ test("a Pod that let an assignment lie is avoided until it claims again", () => 
   expect(podOf(c, "f")).toBe("p");
 });
 
-test("the deadline of a claim belongs to one assignment: a later one has its own, and a claim ends it", () => {
+test("each assignment has a separate claim deadline, which a claim cancels", () => {
   const c = cluster({ p: 2 });
   create(c, "a");
   c.elapse(claimMs - 1);
@@ -149,7 +149,7 @@ test("the deadline of a claim belongs to one assignment: a later one has its own
   expect(c.counters.written.takeBack).toBe(0);
 });
 
-test("a Run that its Pod keeps handing back is not placed in a loop", () => {
+test("a Run that its Pod keeps handing back is not rescheduled in a tight loop", () => {
   const c = cluster({ p: 2 });
   create(c, "a");
   const handBack = () => {
@@ -164,20 +164,20 @@ test("a Run that its Pod keeps handing back is not placed in a loop", () => {
   expect(c.counters.written.assign).toBeLessThan(15);
 });
 
-test("a Run that waits for company is placed when it comes, and not by other Runs that start", () => {
+test("a Run that waits for affinity is woken by a matching Run, and not by other Runs", () => {
   const c = cluster({ p: 4, q: 4 });
   create(c, "follower", { spec: requires({ team: "x" }) });
   c.settle();
   const waited = c.counters.waited;
   create(c, "stranger", { labels: { team: "y" } });
   c.settle();
-  expect(c.counters.waited).toBe(waited); // nobody looked at it again
+  expect(c.counters.waited).toBe(waited); // it was not reconsidered
   create(c, "friend", { labels: { team: "x" } });
   c.settle();
   expect(podOf(c, "follower")).toBe(podOf(c, "friend"));
 });
 
-test("changed labels count: a Run that waits is kept off no longer, one that is active keeps others off", () => {
+test("label changes can unblock a waiting Run, or make an active Run repel others", () => {
   const c = cluster({ p: 4 });
   create(c, "hermit", { labels: { team: "z" }, spec: requires(undefined, { team: "x" }) });
   c.settle();
@@ -191,7 +191,7 @@ test("changed labels count: a Run that waits is kept off no longer, one that is 
   expect(podOf(c, "a")).toBe("p");
 });
 
-test("one that is kept off a freed Pod by its labels does not stand in the way of those behind it", () => {
+test("a Run that its labels keep off a freed Pod does not block the Runs behind it", () => {
   const c = cluster({ p: 2 });
   for (const name of ["one", "two", "a", "b"]) create(c, name, name === "a" ? { labels: { team: "x" } } : {});
   c.settle();
@@ -207,7 +207,7 @@ test("one that is kept off a freed Pod by its labels does not stand in the way o
   expect(podOf(c, "a")).toBe("p");
 });
 
-test("many assignments that lie are all taken back, also those that are touched meanwhile", () => {
+test("many unclaimed assignments are all undone, including those that change in the meantime", () => {
   const c = cluster({ p: 9, q: 9 });
   for (let i = 0; i < 6; i++) create(c, `r${i}`);
   c.settle();
@@ -243,7 +243,7 @@ test("Runs that a workspace binds to a full Pod do not keep others from free one
   expect(podOf(c, "b")).toBe("p");
 });
 
-test("nothing that happens to one Run or Pod makes the scheduler look at all that wait", () => {
+test("no change to a single Run or Pod makes the scheduler examine all waiting Runs", () => {
   const c = cluster({ p: 2, q: 2 });
   for (let i = 0; i < 500; i++) create(c, `r${String(i).padStart(3, "0")}`);
   c.settle();
@@ -255,10 +255,10 @@ test("nothing that happens to one Run or Pod makes the scheduler look at all tha
   expect(c.counters).toMatchObject({ placed: 4, waited: 1 });
   end(c, "r000");
   c.settle();
-  expect(c.counters).toMatchObject({ placed: 5, waited: 1 }); // the next in line took it, and nobody else was asked
+  expect(c.counters).toMatchObject({ placed: 5, waited: 1 }); // the next Run in the queue took it, and no other Run was tried
 });
 
-test("each waiting Run of a class is told why, once, though one decision stands for all", () => {
+test("each waiting Run of a class reports its reason once, although they share one decision", () => {
   const c = cluster({ p: 1 });
   for (let i = 0; i < 50; i++) create(c, `r${String(i).padStart(2, "0")}`);
   c.settle();
@@ -272,7 +272,7 @@ test("each waiting Run of a class is told why, once, though one decision stands 
   expect(c.counters.written.wait).toBe(49);
 });
 
-test("changed counts reach the first in line after a minute", () => {
+test("the first Run in the queue gets updated counts after a minute", () => {
   const c = cluster({ p: 1 });
   for (const name of ["a", "b"]) create(c, name);
   c.settle();
@@ -287,7 +287,7 @@ test("changed counts reach the first in line after a minute", () => {
   expect(c.counters.written.wait).toBe(2);
 });
 
-test("a Pod that is seen before its ReplicaSet and its Runtime takes Runs once they are", () => {
+test("a Pod observed before its ReplicaSet and Runtime accepts Runs once they are observed", () => {
   const c = new FakeCluster();
   c.pods.set(makePod("p"));
   create(c, "a");
@@ -297,7 +297,7 @@ test("a Pod that is seen before its ReplicaSet and its Runtime takes Runs once t
   expect(podOf(c, "a")).toBe("p");
 });
 
-test("after a conflict the Run is left alone until its newer version comes, or for a second", () => {
+test("after a conflict the Run is paused until its newer version arrives, or for a second", () => {
   const c = cluster({ p: 1 });
   create(c, "a");
   c.deliver();
@@ -310,7 +310,7 @@ test("after a conflict the Run is left alone until its newer version comes, or f
   expect(podOf(c, "a")).toBe("p");
 });
 
-test("a write of ours that the watch has not shown yet sets no timer", () => {
+test("the scheduler's own write sets no timer while the watch has not delivered it", () => {
   const c = cluster({ p: 1 });
   create(c, "a");
   c.deliver();

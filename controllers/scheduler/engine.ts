@@ -25,13 +25,16 @@ import { helps, type Workload, workloadOf } from "./workload.ts";
 /** How many Runs may overtake a Run that needs more capacity before a Pod is reserved for it. */
 export const maxOvertaken = 16;
 
-/** Fruitless decisions in a row before the caller gets a chance to do something else. */
+/** The number of consecutive unsuccessful decisions after which control returns to the caller. */
 const maxFruitless = 32;
 
 /** A report that could not be written is tried again after this time. */
 const reportAgainMs = 1000;
 
-/** A write that the caller is to make. Until {@link Engine.finished} the engine leaves the Run alone, but for waiting reports. */
+/**
+ * A write for the caller to perform. Until {@link Engine.finished} is called, the engine ignores the Run, except for reports of
+ * why it is waiting.
+ */
 export interface Task {
   readonly run: Workload;
   readonly intent: Intent;
@@ -40,18 +43,18 @@ export interface Task {
 export type WriteResult =
   /** The status was written and the cache shows it. */
   | { readonly kind: "written" }
-  /** The Run is no longer what it was when the decision was made; if given, `version` is one that is known to be old. */
+  /** The Run has changed since the decision was made. If set, `version` is known to be outdated. */
   | { readonly kind: "superseded"; readonly version?: string | undefined }
-  /** It was written, but nobody has shown us yet; `version` is the one before. */
+  /** The status was written, but the cache does not show it yet. `version` is the previous version. */
   | { readonly kind: "unseen"; readonly version: string | undefined }
   /** The write failed, and did not take effect. */
   | { readonly kind: "failed" };
 
 /** The part of the two clocks that decisions need. */
 export interface Times {
-  /** Milliseconds since the epoch: for times in objects. */
+  /** Milliseconds since the epoch, for timestamps in objects. */
   now(): number;
-  /** For everything that is measured here. */
+  /** Used for all durations that the engine measures. */
   monotonic(): number;
 }
 
@@ -68,13 +71,13 @@ export class Engine implements Waker {
   readonly #ledger = new Ledger();
   readonly #queue = new Queue();
   readonly #reports: Reports;
-  /** What is known of each Run that has not ended. */
+  /** The state of each unfinished Run. */
   readonly #workloads = new Map<string, Workload>();
-  /** Pending Runs that are not to be placed yet, by UID, with the time at which they are looked at again. */
+  /** Pending Runs that must not be scheduled yet, by UID, with the time at which they are reconsidered. */
   readonly #sleeping = new DueSet();
   readonly #pauses = new Pauses();
   readonly #claims = new Claims();
-  /** Runs that are to be cancelled, failed or taken back, in the order in which that was seen. */
+  /** Runs to cancel, fail or unassign, in the order in which they were observed. */
   readonly #urgent = new Map<string, Intent>();
   readonly #busy = new Set<string>();
   #arrivals = 0;
@@ -92,7 +95,7 @@ export class Engine implements Waker {
     return this.#ledger;
   }
 
-  /** Pending Runs in the queue, Runs that back off, Runs charged to Pods. */
+  /** The numbers of queued Pending Runs, Runs in back-off, and Runs charged to Pods. */
   get sizes(): { pending: number; sleeping: number; active: number } {
     return { pending: this.#queue.size, sleeping: this.#sleeping.size, active: this.#ledger.active };
   }
@@ -127,9 +130,9 @@ export class Engine implements Waker {
   }
 
   /**
-   * The next write to make, or undefined when there is none now. "more" means that many decisions found no Pod and there may be
-   * further ones: call again soon.
-   * @param reports whether writes that only tell why Runs wait are welcome
+   * Returns the next write to perform, or undefined if there is none now. "more" means that many decisions found no Pod and more
+   * may remain, so call again soon.
+   * @param reports whether to include writes that only report why Runs are waiting
    */
   next(reports: boolean): Task | "more" | undefined {
     this.#awake();
@@ -151,7 +154,7 @@ export class Engine implements Waker {
   }
 
   /**
-   * Monotonic time at which {@link next} may have something to do although nothing happens.
+   * Returns the monotonic time at which {@link next} may have work even if nothing happens.
    * @param reports as for {@link next}
    */
   nextDue(reports: boolean): number | undefined {
@@ -162,7 +165,7 @@ export class Engine implements Waker {
     );
   }
 
-  /** How the write of a task ended. */
+  /** Records the outcome of a task's write. */
   finished({ run, intent }: Task, outcome: WriteResult): void {
     const written = outcome.kind === "written" || outcome.kind === "unseen";
     if (written) this.#counters.written[intent.kind]++;
@@ -171,7 +174,7 @@ export class Engine implements Waker {
     const { uid } = run;
     const now = this.#times.monotonic();
     if (intent.kind === "wait") {
-      // The Run is in the queue all the while; it is told again when its time comes.
+      // The Run stays in the queue, and its report is retried when it is due.
       if (!written) this.#reports.again(uid, now + reportAgainMs);
       return;
     }
@@ -186,7 +189,7 @@ export class Engine implements Waker {
     this.#review(uid);
   }
 
-  /** Looks at a Run as the cache has it now. */
+  /** Re-evaluates a Run from its current state in the cache. */
   #review(uid: string): void {
     const run = this.#workloads.get(uid);
     const object = run && this.#objects.run(run.key);
@@ -197,7 +200,7 @@ export class Engine implements Waker {
     else this.#claims.again(uid, this.#pauses.until(uid, object.metadata.resourceVersion, now) ?? now + claimMs);
   }
 
-  /** Decides what becomes of a Pending Run that nobody writes to at the moment. */
+  /** Decides what to do with a Pending Run that has no write in flight. */
   #route(object: Run, run: Workload): void {
     const { uid } = run;
     const now = this.#times.monotonic();
@@ -219,7 +222,7 @@ export class Engine implements Waker {
         return;
       case "sleep":
         this.#unqueue(uid);
-        // Whole milliseconds: a remainder that rounding leaves must not wake us again and again.
+        // Round up to whole milliseconds, so that a rounding remainder does not cause repeated wake-ups.
         this.#sleeping.set(uid, now + Math.ceil(action.until - this.#times.now()));
         return;
       case "place":
@@ -230,26 +233,26 @@ export class Engine implements Waker {
   #enqueue(object: Run, run: Workload, now: number): void {
     const entry = this.#queue.add(run, now);
     this.#reports.seen(entry, object.status, now);
-    // A Pod that is kept free for a Run behind this one is open to it, though the others of its class were refused.
+    // The Run may use a Pod that is reserved for a later Run, even though the rest of its class was rejected.
     const held = this.#ledger.holding > 0 && entry.cls?.waiting !== undefined && entry.cls.head() === entry;
     if (held) this.#queue.reopen(entry);
   }
 
   #unqueue(uid: string): void {
     this.#sleeping.delete(uid);
-    if (this.#urgent.get(uid)?.kind !== "takeBack") this.#urgent.delete(uid); // that one is no matter of the queue
+    if (this.#urgent.get(uid)?.kind !== "takeBack") this.#urgent.delete(uid); // undoing an assignment is independent of the queue
     this.#reports.forget(uid);
     if (this.#queue.remove(uid) !== undefined) this.#unhold(uid);
   }
 
-  /** Decides for the first Run of a class: reserves its Pod, or makes the class wait. */
+  /** Makes a decision for the first Run of a class. Either reserves a Pod for it, or blocks the class. */
   #try(entry: Entry): Task | undefined {
     const { run, cls } = entry;
     if (cls === undefined) return undefined;
     const hinted = cls.hints.size > 0;
     const pods = hinted ? this.#usable(cls.hints, run) : undefined;
     if (pods?.length === 0) {
-      cls.hints.clear(); // somebody else has taken it meanwhile
+      cls.hints.clear(); // another Run has taken it in the meantime
       return undefined;
     }
     const decision = this.#decide(run, pods);
@@ -264,7 +267,7 @@ export class Engine implements Waker {
     const { view, key } = decision.slot;
     const object = this.#objects.run(run.key);
     if (view === undefined || object?.metadata.uid !== run.uid) {
-      this.#unqueue(run.uid); // it is gone; its event is on the way
+      this.#unqueue(run.uid); // it was deleted, and its event has yet to arrive
       return undefined;
     }
     this.#busy.add(run.uid);
@@ -286,7 +289,7 @@ export class Engine implements Waker {
     return decision;
   }
 
-  /** The Pods of these that have room for the Run. */
+  /** Returns the given Pods that have capacity for the Run. */
   #usable(podKeys: Iterable<string>, run: Workload): Slot[] {
     const slots: Slot[] = [];
     for (const key of podKeys) {
@@ -308,7 +311,10 @@ export class Engine implements Waker {
     if (held === undefined && waiting.holdable !== undefined) this.#ledger.hold(run, waiting.holdable);
   }
 
-  /** A Pod is not kept free for a Run that could not use it with all its room: whoever comes after would wait for nothing. */
+  /**
+   * Releases a Pod that is reserved for a Run that could not use it even when empty. Otherwise later Runs would wait for
+   * nothing.
+   */
   #reviewHolds(cls: RunClass): void {
     for (const uid of [...this.#ledger.holders]) {
       const entry = this.#queue.get(uid);
@@ -318,7 +324,10 @@ export class Engine implements Waker {
     }
   }
 
-  /** A Run that is refused for its labels leaves a class whose others have other labels and may do better. */
+  /**
+   * Moves a Run that was rejected for its labels out of its class, because the other Runs have different labels and may be
+   * accepted.
+   */
   #separate(entry: Entry): boolean {
     if (entry.cls?.key === classKey(entry.run, true)) return false;
     this.#queue.separate(entry);
@@ -330,7 +339,7 @@ export class Engine implements Waker {
     return report && { run: report.run, intent: { kind: "wait", reason: report.reason, message: report.message } };
   }
 
-  /** What has slept long enough, and what has been unclaimed for too long. */
+  /** Handles Runs whose back-off is over, and Runs that have been unclaimed for too long. */
   #awake(): void {
     const now = this.#times.monotonic();
     for (let uid = this.#sleeping.take(now); uid !== undefined; uid = this.#sleeping.take(now)) {
@@ -341,7 +350,7 @@ export class Engine implements Waker {
     }
   }
 
-  /** Follows an assignment to its claim, and remembers which Pods let one lie. */
+  /** Tracks an assignment until it is claimed, and records which Pods fail to claim. */
   #trackClaim(object: Run, run: Workload, old: Run | undefined): void {
     const { uid, namespace } = run;
     const status: Partial<RunStatus> = object.status ?? {};
@@ -370,7 +379,7 @@ export class Engine implements Waker {
     if (slot !== undefined) this.#freed(slot.key);
   }
 
-  /** Wakes what waits for changes of charges. */
+  /** Wakes the Runs that are waiting for these changes to the charges. */
   #apply(changes: readonly Change[]): void {
     for (const { kind, slot, workload } of changes) {
       this.wakePool(workload.pool, affinityTopic, (head) => helps(kind, workload, head));
@@ -378,7 +387,7 @@ export class Engine implements Waker {
     }
   }
 
-  /** Something was freed on a Pod: opens the classes whose first Run fits there now. */
+  /** After capacity is freed on a Pod, unblocks the classes whose first Run now fits there. */
   #freed(key: string): void {
     const slot = this.#ledger.slot(key);
     const pool = slot?.view?.pool;

@@ -18,29 +18,29 @@ import type { Workload } from "./workload.ts";
 
 /** The reasons why the Pods rejected a Run. */
 export interface Refusals {
-  /** Each distinct refusal and how often it was given. */
+  /** Each distinct rejection and how often it occurred. */
   readonly counts: ReadonlyMap<Refusal, number>;
-  /** The least loaded Pod that only lacks room now and is not kept free for anybody: the best one to keep free. */
+  /** The best Pod to reserve, which is the least loaded unreserved Pod that lacks only free capacity. */
   readonly holdable: Slot | undefined;
 }
 
 /** Why a Run waits, and for what. */
 export interface Waiting {
   readonly reason: WaitingReason;
-  /** A sentence for people; of most Pods only counts, so that it seldom changes. */
+  /** A human-readable message. It mostly reports counts of Pods, so that it rarely changes. */
   readonly message: string;
-  /** Waiting alone will not help: no Pod, neither one that is there nor one by the spec of the Runtime, is large enough. */
+  /** Waiting alone will not help, because neither an existing Pod nor a Pod from the Runtime's spec is large enough. */
   readonly hopeless: boolean;
-  /** A Pod refused it because of its labels, which Runs with equal requests need not share. */
+  /** A Pod rejected the Run because of its labels, which Runs with equal requests do not necessarily share. */
   readonly byLabels: boolean;
-  /** What can make a difference. */
+  /** The events that could unblock the Run. */
   readonly topics: readonly Topic[];
   readonly holdable: Slot | undefined;
 }
 
 export const noRefusals: Refusals = { counts: new Map(), holdable: undefined };
 
-/** A cohort on more Pods than this waits for room on any. */
+/** If a cohort spans more Pods than this, the Run waits for capacity on any Pod. */
 const maxPodTopics = 8;
 
 /** Whether any Pod rejected the Run because of the Run's labels. */
@@ -86,14 +86,14 @@ export function explain(run: Workload, snapshot: Snapshot, refusals: Refusals): 
     case "AffinityNotSatisfied":
       return { ...waiting(reason, `the required run affinity is not satisfied on ${where}${tally}`, topics), byLabels };
     default: {
-      // A Pod that comes helps no Run that waits for its cohort, but then this is not why it waits any more.
+      // A new Pod cannot help a Run that is waiting for its cohort, but it does change the reason why the Run is waiting.
       const all = topics.includes(podsTopic) || workspace !== undefined ? topics : [...topics, podsTopic];
       return waiting(reason, `Runtime ${run.runtime} has no ready Pod${tally}`, all);
     }
   }
 }
 
-/** Room on any Pod, or only on the Pods where the cohort is. */
+/** Returns the topics for free capacity on any Pod, or only on the cohort's Pods. */
 function poolTopics({ affinity }: Snapshot): Topic[] {
   const cohort = podsOfCohort(affinity);
   const few = cohort !== undefined && cohort.size <= maxPodTopics;
@@ -107,13 +107,13 @@ function waiting(reason: WaitingReason, message: string, topics: readonly Topic[
 
 interface Summary {
   readonly reason: WaitingReason;
-  /** Every Pod that lacks room would lack it when empty, too. */
+  /** Every Pod that lacks capacity would still lack it when empty. */
   readonly lasting: boolean;
-  /** ` (3 Pods: 1 full, 2 not ready)`, or nothing when there are no Pods. */
+  /** ` (3 Pods: 1 full, 2 not ready)`, or empty if there are no Pods. */
   readonly tally: string;
 }
 
-/** One reason for all: room, if that is all that some Pod lacks; else affinity; else readiness. */
+/** Picks a single reason. It is capacity if some Pod lacks only that, otherwise affinity, and otherwise readiness. */
 function summarize(pods: number, { counts }: Refusals, inWorkspace: boolean): Summary {
   const phrases = new Map<string, number>();
   const reasons = new Set<WaitingReason>();
@@ -128,7 +128,8 @@ function summarize(pods: number, { counts }: Refusals, inWorkspace: boolean): Su
     count(refusal.reason, refusal.message, by);
     if (refusal.reason === "InsufficientCapacity" && refusal.lasting !== true) lasting = false;
   }
-  // The search was narrowed to the Pod of the workspace, or to those where required affinity can hold; the others would have said this.
+  // The search was narrowed to the workspace's Pod, or to the Pods that can satisfy the required affinity. The other Pods would
+  // have given this rejection.
   if (asked < pods) {
     const { reason, message } = inWorkspace ? withoutWorkspace : withoutCohort;
     count(reason, message, pods - asked);

@@ -3,7 +3,7 @@ import type { SchedulerMetrics } from "./metrics.ts";
 
 const prefix = "kruntimes_scheduler_";
 
-/** What a scrape shows of the scheduler. */
+/** Returns the scheduler's metrics for a scrape. */
 export function schedulerExposition(metrics: SchedulerMetrics): Metric[] {
   const { placed, waited, pending, sleeping, active, inFlight } = metrics;
   return [

@@ -6,18 +6,18 @@ import type { Workload } from "./workload.ts";
 /** Why a Pod was rejected. */
 export interface Refusal {
   readonly reason: WaitingReason;
-  /** A short phrase about one Pod without its name ("full", "not ready"): equal phrases are counted together. */
+  /** A short phrase about a Pod, without its name ("full", "not ready"). Equal phrases are counted together. */
   readonly message: string;
-  /** It would be refused by the Pod when empty, too. */
+  /** The Pod would be rejected even if it were empty. */
   readonly lasting?: true;
-  /** It is refused because of the labels of the Run. */
+  /** The rejection is caused by the Run's labels. */
   readonly byLabels?: true;
 }
 
-/** `undefined`: nothing speaks against the Pod. */
+/** `undefined` means that the Pod is accepted. */
 export type Verdict = Refusal | undefined;
 
-/** One rule about one Pod. Pure; looks at the snapshot, the Run and the Pod, and at nothing else. */
+/** A rule that accepts or rejects one Pod. It is pure, and reads only the snapshot, the Run and the Pod. */
 export interface Filter {
   readonly name: string;
   readonly filter: (run: Workload, pod: Slot, snapshot: Snapshot) => Verdict;
@@ -26,9 +26,9 @@ export interface Filter {
 /** How well a Pod that passed all filters suits a Run. */
 export interface Score {
   readonly name: string;
-  /** How much one point counts against the points of other scores. */
+  /** The weight of this score relative to the other scores. */
   readonly weight: number;
-  /** From 0 (worst) to 1 (best), continuous: a small difference is a small difference. */
+  /** Returns a value from 0 (worst) to 1 (best). It is continuous, so similar Pods get similar scores. */
   readonly score: (run: Workload, pod: Slot, snapshot: Snapshot) => number;
 }
 

@@ -6,8 +6,8 @@ interface Item {
 }
 
 /**
- * The labels of the active Runs of one pool, and the Pods that they are on. Adding and removing costs as much as a Run has
- * labels; a question costs as much as there are Runs with the rarest label value that the selector names.
+ * Indexes the labels of a pool's active Runs, and the Pods that they are on. Adding or removing a Run is linear in its number of
+ * labels. A query is linear in the number of Runs that have the selector's rarest label value.
  */
 export class LabelIndex {
   readonly #items = new Map<string, Item>();
@@ -40,7 +40,7 @@ export class LabelIndex {
     }
   }
 
-  /** The Pods with Runs that the selector chooses, and how many. */
+  /** Returns the Pods that have Runs matching the selector, with the number of such Runs. */
   podsMatching(selector: Selector): ReadonlyMap<string, number> {
     const pods = new Map<string, number>();
     for (const id of this.#candidates(selector)) {
@@ -50,7 +50,7 @@ export class LabelIndex {
     return pods;
   }
 
-  /** Runs that can match: those of the requirement with the fewest, or all when no requirement names values. */
+  /** Returns the Runs that can match, using the most selective requirement. Returns all Runs if no requirement lists values. */
   #candidates(selector: Selector): Iterable<string> {
     let best: readonly ReadonlySet<string>[] | undefined;
     let bestSize = Number.POSITIVE_INFINITY;

@@ -56,7 +56,7 @@ test.each(Object.entries(cases))("%s", (_, { selector, yes, no }) => {
   const compiled = compileSelector(selector);
   expect([...yes, ...no].filter((labels) => compiled.matches(labels))).toEqual(yes);
 
-  // The index finds the same ones.
+  // The index finds the same Runs.
   const index = new LabelIndex();
   for (const [i, labels] of [...yes, ...no].entries()) index.add(`r${i}`, `p${i}`, labels);
   expect([...index.podsMatching(compiled).keys()].sort()).toEqual(yes.map((_labels, i) => `p${i}`).sort());

@@ -3,27 +3,27 @@ import type { LabelSelector } from "#api/kinds/run.ts";
 
 export type Labels = Readonly<Record<string, string>>;
 
-/** A label selector that was read once and is matched many times. */
+/** A label selector that is compiled once and matched many times. */
 export interface Selector {
   /** Equal selectors have equal keys, whatever the order of their parts. */
   readonly key: string;
   /**
-   * For each requirement that names label values: the pairs (see {@link pairOf}) of which an object must have one. An index over
-   * pairs finds the objects by any of these; none means that only {@link matches} can tell.
+   * For each requirement that lists label values, the pairs (see {@link pairOf}) of which an object must have one. An index of
+   * pairs can look up objects by any of these lists. If there are none, only {@link matches} can decide.
    */
   readonly lookups: readonly (readonly string[])[];
   matches(labels: Labels): boolean;
 }
 
-/** One label as a single string; no label key contains NUL. */
+/** Encodes a label as a single string. No label key contains NUL. */
 export const pairOf = (key: string, value: string): string => `${key}\0${value}`;
 
 type Requirement = (labels: Labels) => boolean;
 
-/** What an object has under a key; every JavaScript object has a `constructor`, which is no label. */
+/** Returns an object's own value for a key. Every JavaScript object inherits `constructor`, which is not a label. */
 const labelOf = (labels: Labels, key: string) => (Object.hasOwn(labels, key) ? labels[key] : undefined);
 
-/** Reads a selector as Kubernetes does: all requirements must hold, and an empty selector chooses everything. */
+/** Compiles a selector with Kubernetes semantics. All requirements must hold, and an empty selector matches everything. */
 export function compileSelector(selector: LabelSelector): Selector {
   const requirements: Requirement[] = [];
   const lookups: string[][] = [];

@@ -15,7 +15,7 @@ export interface ListingDeps {
   readonly informer: Informer<Runtime>;
   readonly world: Pick<World, "slot">;
   readonly logger: Logger;
-  /** Told of every failure that says more about the API server than about the Run. */
+  /** Called for every failure that concerns the API server rather than the Run. */
   readonly onTrouble: (error: StatusError | TransportError) => void;
 }
 
@@ -36,7 +36,7 @@ export async function lateListing({ run, intent }: Task, deps: ListingDeps): Pro
     deps.informer.noteWrite(live);
     return listedKeys(live.spec).some((one) => lacking.includes(one)) ? { kind: "superseded" } : undefined;
   } catch (error) {
-    if (isNotFound(error)) return undefined; // its Pods go too, and whoever ends its Runs says why
+    if (isNotFound(error)) return undefined; // its Pods are deleted too, and the component that ends its Runs reports why
     if (!(error instanceof StatusError || error instanceof TransportError)) throw error;
     deps.logger.warn("could not read a Runtime to check whether it lists the Secret or ConfigMap that a Run needs", {
       run: run.key,

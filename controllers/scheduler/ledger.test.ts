@@ -18,7 +18,7 @@ const workloads: readonly Workload[] = [
 ];
 const pods = ["p", "q", "r"];
 
-/** What the ledger ought to know, kept in the simplest way. */
+/** A naive model of what the ledger should contain. */
 interface Model {
   readonly views: Map<string, ReturnType<typeof makeView>>;
   readonly charges: Map<string, { run: Workload; pod: string; epoch: number; assumed: boolean }>;
@@ -31,7 +31,7 @@ const run = fc.constantFrom(...workloads);
 const pod = fc.constantFrom(...pods);
 const epochOf = (model: Model, { uid }: Workload) => model.epochs.get(uid) ?? 0;
 
-/** A state of the Run as the API server may show it, newer or older than what is reserved. */
+/** A state of the Run that the API server may deliver, which can be newer or older than the reservation. */
 function observe(workload: Workload, at: string | undefined, age: number): Step {
   return {
     name: `observe ${workload.name} at ${at} age ${age}`,
@@ -98,7 +98,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   })),
 );
 
-/** Everything that can be asked of a ledger, in a form that can be compared. */
+/** Returns everything that can be queried from a ledger, in a comparable form. */
 function contents(ledger: Ledger) {
   const pool = ledger.pool("ns/bash");
   return {
@@ -118,7 +118,7 @@ function contents(ledger: Ledger) {
       );
     }),
     size: pool.size,
-    // Order within a bucket depends on history; the buckets do not.
+    // The order within a bucket depends on history, but the buckets do not.
     byLoad: [...pool.byLoad()].map((slot) => [slot.bucket, slot.key] as const).sort(),
     inOrder: [...pool.byLoad()].every((slot, i, all) => i === 0 || (all[i - 1]?.bucket ?? 0) <= slot.bucket),
     team: [
@@ -136,7 +136,7 @@ function recompute({ views, charges }: Model): Ledger {
   return ledger;
 }
 
-test("after any history the ledger is what it would be if it were made anew", () => {
+test("after any history the ledger equals one that is rebuilt from scratch", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const ledger = new Ledger();
@@ -150,7 +150,7 @@ test("after any history the ledger is what it would be if it were made anew", ()
   );
 });
 
-test("when all Runs and Pods are gone nothing is left", () => {
+test("the ledger is empty after all Runs and Pods are deleted", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const ledger = new Ledger();
@@ -167,18 +167,18 @@ test("when all Runs and Pods are gone nothing is left", () => {
 
 const [plain] = workloads as [Workload];
 
-test("an older event does not end a reservation, one of its epoch does", () => {
+test("a reservation is ended by an event of its epoch, but not by an older event", () => {
   const ledger = new Ledger();
   ledger.setPod(makeView("p"));
   expect(ledger.assume(plain, "ns/uid-p", 1)).toMatchObject([{ kind: "taken" }]);
   expect(ledger.observe(plain, 0, undefined)).toEqual([]);
   expect(ledger.slot("ns/uid-p")?.used.get("runs")).toBe(1);
   expect(ledger.observe(plain, 1, "uid-p")).toEqual([]);
-  expect(ledger.release(plain.uid)).toEqual([]); // confirmed: no longer ours to give back
+  expect(ledger.release(plain.uid)).toEqual([]); // confirmed, so it can no longer be released
   expect(ledger.slot("ns/uid-p")?.used.get("runs")).toBe(1);
 });
 
-test("a Run that was handed back before its assignment was seen frees its place", () => {
+test("a Run that is handed back before its assignment is observed frees its slot", () => {
   const ledger = new Ledger();
   ledger.setPod(makeView("p"));
   ledger.assume(plain, "ns/uid-p", 1);
@@ -186,7 +186,7 @@ test("a Run that was handed back before its assignment was seen frees its place"
   expect(ledger.slot("ns/uid-p")?.used.size).toBe(0);
 });
 
-test("a Pod is kept free for one Run at a time, and for nobody once it is not available", () => {
+test("a Pod is reserved for one Run at a time, and for none once it is unavailable", () => {
   const ledger = new Ledger();
   for (const name of ["p", "q"]) ledger.setPod(makeView(name));
   const [p, q] = pods.map((name) => ledger.slot(`ns/uid-${name}`));

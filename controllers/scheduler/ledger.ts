@@ -21,11 +21,11 @@ interface Charge {
 const nothing: readonly Change[] = [];
 
 /**
- * What every Pod has and what is charged to it, kept up to date by differences: no operation looks at more than one Run and one or
- * two Pods. It can be rebuilt from the caches at any time, and the tests do so after every event.
+ * Tracks each Pod's capacity and the Runs that are charged to it. Updates are incremental, so no operation touches more than one
+ * Run and two Pods. The ledger can be rebuilt from the caches at any time, and the tests do so after every event.
  *
- * A reservation ("assumed") counts from the decision on. It ends when a state of the Run that is at least as new comes back (by
- * assignment epoch), when the Run goes away, or when the write failed ({@link release}). An older event does not end it.
+ * A reservation ("assumed") counts from the moment of the decision. It ends when a state of the Run with at least the same
+ * assignment epoch arrives, when the Run is removed, or when the write fails ({@link release}). An older event does not end it.
  */
 export class Ledger {
   readonly #slots = new Map<string, Slot>();
@@ -33,7 +33,7 @@ export class Ledger {
   readonly #charges = new Map<string, Charge>();
   readonly #holds = new Map<string, Slot>();
 
-  /** The pool of that key, empty when nothing is known of it. */
+  /** Returns the pool with the given key, or an empty pool if it is unknown. */
   pool(key: string): Pool {
     return this.#pools.get(key) ?? new Pool(key);
   }
@@ -42,12 +42,12 @@ export class Ledger {
     return this.#slots.get(podKey);
   }
 
-  /** Runs that are charged, reservations included. */
+  /** The number of charged Runs, including reservations. */
   get active(): number {
     return this.#charges.size;
   }
 
-  /** Pods that are kept free for waiting Runs. */
+  /** The number of Pods that are reserved for waiting Runs. */
   get holding(): number {
     return this.#holds.size;
   }
@@ -61,7 +61,7 @@ export class Ledger {
     this.#poolOf(view.pool).place(slot);
   }
 
-  /** A Pod is gone. What is charged to it stays charged until its Runs say otherwise. */
+  /** Removes a Pod. Its charges remain until its Runs are updated. */
   removePod(key: string): void {
     const slot = this.#slots.get(key);
     if (slot === undefined) return;
@@ -72,13 +72,13 @@ export class Ledger {
   }
 
   /**
-   * The state of a Run as the API server has it.
-   * @param epoch its assignment epoch, whether it is assigned or not
-   * @param podUID UID of the Pod that it is active on; absent when it is not active
+   * Records the state of a Run from the API server.
+   * @param epoch its assignment epoch, whether or not it is assigned
+   * @param podUID the UID of the Pod that it is active on, or undefined if it is not active
    */
   observe(workload: Workload, epoch: number, podUID: string | undefined): readonly Change[] {
     const charge = this.#charges.get(workload.uid);
-    if (charge?.assumed && epoch < charge.epoch) return nothing; // from before our own write
+    if (charge?.assumed && epoch < charge.epoch) return nothing; // the event predates the scheduler's own write
     if (podUID === undefined) return this.#discharge(charge);
     const key = podKey(workload.namespace, podUID);
     if (charge?.slot.key === key && charge.workload === workload) {
@@ -90,7 +90,7 @@ export class Ledger {
   }
 
   /**
-   * Reserves the place that a decision chose, until the write comes back.
+   * Reserves the capacity that a decision chose, until the write is observed.
    * @param epoch the epoch that the write will give the Run
    */
   assume(workload: Workload, podKey: string, epoch: number): readonly Change[] {
@@ -98,7 +98,7 @@ export class Ledger {
     return [...left, this.#charge({ workload, slot: this.#slotOf(podKey), epoch, assumed: true })];
   }
 
-  /** Gives a reservation back. A charge that the API server has confirmed meanwhile stays. */
+  /** Releases a reservation. A charge that the API server has confirmed in the meantime is kept. */
   release(runUID: string): readonly Change[] {
     const charge = this.#charges.get(runUID);
     return charge?.assumed ? this.#discharge(charge) : nothing;
@@ -109,7 +109,7 @@ export class Ledger {
     return this.#discharge(this.#charges.get(runUID));
   }
 
-  /** Keeps a Pod free for a waiting Run; a Run holds at most one Pod, and a Pod is held for at most one Run. */
+  /** Reserves a Pod for a waiting Run. A Run holds at most one Pod, and a Pod is held for at most one Run. */
   hold(workload: Workload, slot: Slot): void {
     if (slot.heldFor !== undefined && slot.heldFor.uid !== workload.uid) this.#holds.delete(slot.heldFor.uid);
     this.unhold(workload.uid);
@@ -117,24 +117,24 @@ export class Ledger {
     this.#holds.set(workload.uid, slot);
   }
 
-  /** UIDs of the Runs that Pods are kept free for. */
+  /** The UIDs of the Runs for which Pods are reserved. */
   get holders(): Iterable<string> {
     return this.#holds.keys();
   }
 
-  /** The Pod that is kept free for a Run. */
+  /** Returns the Pod that is reserved for a Run. */
   heldBy(runUID: string): Slot | undefined {
     return this.#holds.get(runUID);
   }
 
-  /** Ends the hold of a Run; returns the Pod that is free for others again. */
+  /** Ends a Run's hold, and returns the Pod that is available to other Runs again. */
   unhold(runUID: string): Slot | undefined {
     const slot = this.#holds.get(runUID);
     if (slot !== undefined) this.#dropHold(slot);
     return slot;
   }
 
-  /** Marks a Pod that did not claim in time, or clears the mark of one that claimed. */
+  /** Marks a Pod that failed to claim a Run in time, or clears the mark after it claims a Run. */
   setUnresponsive(podKey: string, unresponsive: boolean): void {
     const slot = this.#slots.get(podKey);
     if (slot === undefined || slot.unresponsive === unresponsive) return;
@@ -186,7 +186,7 @@ export class Ledger {
     return [{ kind: "freed", slot, workload }];
   }
 
-  /** Load changed: the slot moves in the index of its pool. */
+  /** Moves the slot in its pool's index after its load has changed. */
   #replace(slot: Slot): void {
     if (slot.view !== undefined) this.#poolOf(slot.view.pool).place(slot);
   }

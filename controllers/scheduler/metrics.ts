@@ -1,27 +1,27 @@
-/** Counters of one scheduler since its start, and gauges of the moment. */
+/** A scheduler's counters since it started, and its current gauges. */
 export interface SchedulerMetrics {
-  /** Decisions that chose a Pod, and those that found none. */
+  /** The numbers of decisions that chose a Pod and that found none. */
   readonly placed: number;
   readonly waited: number;
-  /** Milliseconds spent in decisions, and the longest one. */
+  /** The total and the longest decision time, in milliseconds. */
   readonly decisionMs: number;
   readonly slowestDecisionMs: number;
-  /** Status writes by what they said. */
+  /** The number of status writes, by type. */
   readonly written: Readonly<Record<"assign" | "wait" | "cancel" | "invalid" | "takeBack", number>>;
-  /** Writes that found another version of the Run, and writes that failed. */
+  /** The numbers of writes that conflicted and that failed. */
   readonly conflicts: number;
   readonly failures: number;
-  /** Classes of waiting Runs that an event opened. */
+  /** The number of classes of waiting Runs that events have unblocked. */
   readonly woken: number;
-  /** Pending Runs in the queue, Runs that back off, and Runs charged to Pods. */
+  /** The numbers of queued Pending Runs, Runs in back-off, and Runs charged to Pods. */
   readonly pending: number;
   readonly sleeping: number;
   readonly active: number;
-  /** Writes under way. */
+  /** The number of writes in flight. */
   readonly inFlight: number;
 }
 
-/** The counters, as their owner changes them. */
+/** Creates the mutable counters. */
 export function newCounters() {
   return {
     placed: 0,

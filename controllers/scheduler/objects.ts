@@ -9,6 +9,6 @@ export interface Objects {
   runtime(key: string): Runtime | undefined;
   replicaSet(key: string): ReplicaSet | undefined;
   workspace(key: string): PersistentWorkspace | undefined;
-  /** Pods whose label names that Runtime; `poolKey` is `namespace/runtime`. */
+  /** Returns the Pods that are labelled with the Runtime. `poolKey` is `namespace/runtime`. */
   podsOf(poolKey: string): Iterable<Pod>;
 }

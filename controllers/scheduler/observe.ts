@@ -3,23 +3,23 @@ import type { WaitingReason } from "#api/reasons.ts";
 import type { RunEvent } from "#machines/run.ts";
 import { pendingAction } from "./policies/pending.ts";
 
-/** What the scheduler has decided about a Run; `observe` checks it against the Run as it is when the write begins. */
+/** The scheduler's decision about a Run. `observe` checks it against the Run's current state when the write begins. */
 export type Intent =
   | { readonly kind: "assign"; readonly pod: string; readonly podUID: string }
   | { readonly kind: "wait"; readonly reason: WaitingReason; readonly message: string }
   | { readonly kind: "cancel" }
   | { readonly kind: "invalid" }
-  /** Only from the assignment of that epoch. */
+  /** Applies only to the assignment with this epoch. */
   | { readonly kind: "takeBack"; readonly epoch: number };
 
 /**
- * The next event of a Run, from what it is and what was decided; undefined when the decision no longer fits.
+ * Returns a Run's next event, based on its state and the decision. Returns undefined if the decision no longer applies.
  *
- * O1  Pending, to be cancelled or invalid  -> that, whatever was decided
- * O2  Pending, assign                      -> ASSIGN, unless it is being deleted or backs off
- * O3  Pending, wait                        -> WAIT
- * O4  Scheduled with the epoch, takeBack   -> TAKE_BACK
- * O5  anything else                        -> nothing: the Run has moved on
+ * - O1: A Pending Run that is cancelled or invalid gets that event, regardless of the decision.
+ * - O2: For a Pending Run, `assign` yields ASSIGN, unless the Run is being deleted or is in back-off.
+ * - O3: For a Pending Run, `wait` yields WAIT.
+ * - O4: For a Scheduled Run with the same epoch, `takeBack` yields TAKE_BACK.
+ * - O5: Anything else yields no event, because the Run has moved on.
  */
 export function observe(run: Run, intent: Intent, now: number): RunEvent | undefined {
   const phase = run.status?.phase ?? "Pending";

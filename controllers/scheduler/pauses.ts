@@ -7,34 +7,34 @@ const failureMaxMs = 30_000;
 
 interface Pause {
   readonly until: number;
-  /** The pause is over at once when the Run has another version than this one. */
+  /** The pause ends immediately when the Run has a different version. */
   readonly version: string | undefined;
 }
 
-/** Runs that are left alone for a while, for reasons that only this process knows. */
+/** Tracks Runs that are paused for reasons that only this process knows. */
 export class Pauses {
   readonly #pauses = new Map<string, Pause>();
   readonly #failures = new Map<string, number>();
 
-  /** Nothing for that long. */
+  /** Pauses the Run until the given time. */
   pause(uid: string, until: number): void {
     this.#pauses.set(uid, { until, version: undefined });
   }
 
-  /** A write found that `version` is not the latest one: the next version will be told of. */
+  /** Pauses the Run until its next version arrives, after a write found that `version` is outdated. */
   awaitNewer(uid: string, version: string | undefined, now: number): void {
     this.#pauses.set(uid, { until: now + staleMs, version });
   }
 
   /**
-   * Our own write has made a newer version than this one. There is no time limit: what we know of the Run is wrong until we see it,
-   * and trying again would end in a conflict that looks as if the write had never been.
+   * Pauses the Run until the scheduler's own write is observed. There is no time limit, because the cached Run is stale until
+   * then. A retry would cause a conflict that looks as if the write had never happened.
    */
   awaitOwn(uid: string, version: string | undefined): void {
     this.#pauses.set(uid, { until: Number.POSITIVE_INFINITY, version });
   }
 
-  /** A write failed; the delay doubles with each failure in a row. */
+  /** Records a failed write. The delay doubles with each consecutive failure. */
   failed(uid: string, now: number): void {
     const failures = (this.#failures.get(uid) ?? 0) + 1;
     this.#failures.set(uid, failures);
@@ -50,7 +50,7 @@ export class Pauses {
     this.#failures.delete(uid);
   }
 
-  /** Until when the Run is left alone; undefined when it need not be. */
+  /** Returns when the Run's pause ends, or undefined if it is not paused. */
   until(uid: string, version: string | undefined, now: number): number | undefined {
     const pause = this.#pauses.get(uid);
     if (pause === undefined) return undefined;

@@ -40,7 +40,7 @@ test.each(Object.entries(cases))("%s", (_, { pod, set = makeReplicaSet(), want, 
   expect(view).toMatchObject({ key: "ns/uid-p", name: "p", uid: "uid-p", pool: "ns/bash", availability: want });
 });
 
-test("a ReplicaSet that is not known yet makes its Pods foreign for now", () => {
+test("Pods count as foreign until their ReplicaSet is observed", () => {
   expect(viewPod(makePod("p"), () => undefined, "uid-bash").availability).toBe("foreign");
 });
 

@@ -8,27 +8,27 @@ import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { poolKey } from "./workload.ts";
 
 /**
- * Whether a Pod takes Runs:
+ * Whether a Pod accepts Runs:
  * - `available`: yes
  * - `draining`: only Runs of workspaces that are bound to it
- * - `notReady`: not now; its agent or executor is starting or ill
+ * - `notReady`: not now, because its agent or executor is starting or unhealthy
  * - `deleting`, `ended`: never again
- * - `foreign`: no Pod of the Runtime, whatever its label says
+ * - `foreign`: it does not belong to the Runtime, despite its label
  */
 export type Availability = "available" | "draining" | "notReady" | "deleting" | "ended" | "foreign";
 
-/** What placement needs to know of a Runtime Pod. */
+/** The properties of a Runtime Pod that scheduling needs. */
 export interface PodView {
-  /** `namespace/uid`: a namesake that comes later is another Pod. */
+  /** `namespace/uid`, so that a later Pod with the same name has a different key. */
   readonly key: string;
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
-  /** `namespace/runtime` by the Pod's label. */
+  /** `namespace/runtime`, according to the Pod's label. */
   readonly pool: string;
   readonly availability: Availability;
   readonly capacity: Amounts;
-  /** It serves one Run with `isolation: Pod`, and no other. */
+  /** The Pod serves exactly one Run with `isolation: Pod`. */
   readonly isolated?: true;
   /** Keys of the Secrets and ConfigMaps that its agent can read. */
   readonly references: readonly string[];
@@ -36,7 +36,7 @@ export interface PodView {
 
 export const podKey = (namespace: string | undefined, uid: string): string => `${namespace ?? ""}/${uid}`;
 
-/** Capacity of a Pod whose annotation cannot be read: none, so that nothing lands on a Pod nobody understands. */
+/** A Pod whose capacity annotation cannot be parsed has no capacity, so that no Run is assigned to it. */
 const nothing: Amounts = {};
 
 /** The logical capacity that a Pod declares. Defaults to `runs: 2`. */
@@ -53,9 +53,9 @@ export function capacityOfPod(pod: Pod): Amounts {
 }
 
 /**
- * Reads a Pod.
- * @param replicaSet finds a ReplicaSet of the Pod's namespace by name
- * @param runtimeUID UID of the Runtime that the Pod's label names, if there is one
+ * Builds the scheduler's view of a Pod.
+ * @param replicaSet looks up a ReplicaSet by name in the Pod's namespace
+ * @param runtimeUID the UID of the Runtime that the Pod's label names, if it exists
  */
 export function viewPod(
   pod: Pod,
@@ -96,7 +96,7 @@ function availabilityOf(
   return isDraining(pod) ? "draining" : "available";
 }
 
-/** The chain of owners, by UID at each link: anybody who can create Pods can write a label. */
+/** Verifies the chain of owners by UID, because anyone who can create Pods can set a label. */
 function isOwned(pod: Pod, replicaSet: (name: string) => ReplicaSet | undefined, runtimeUID: string): boolean {
   const owner = pod.metadata.ownerReferences?.find((one) => one.controller === true && one.kind === "ReplicaSet");
   const set = owner === undefined ? undefined : replicaSet(owner.name);

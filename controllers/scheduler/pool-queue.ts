@@ -10,14 +10,14 @@ interface Position {
 }
 
 /**
- * The Pending Runs of one Runtime, by class. Classes that may be placed are tried in the order of their first Runs; a blocked class
- * is not tried before one of its topics is woken.
+ * The Pending Runs of one Runtime, grouped by class. Unblocked classes are tried in the order of their first Runs. A blocked
+ * class is not tried until one of its topics is woken.
  */
 export class PoolQueue {
   readonly key: string;
   readonly #classes = new Map<string, RunClass>();
   readonly #topics = new Map<Topic, Set<RunClass>>();
-  /** Classes that may be placed, by their first Runs. A position whose Run is no longer the first of its class is void. */
+  /** The unblocked classes, ordered by their first Runs. An entry is outdated if its Run is no longer first in its class. */
   readonly #open = new Heap<Position>((a, b) => isBefore(a.head.run, b.head.run));
 
   constructor(key: string) {
@@ -28,7 +28,7 @@ export class PoolQueue {
     return this.#classes.size === 0;
   }
 
-  /** The Run that is tried next. */
+  /** Returns the next Run to try. */
   peek(): Entry | undefined {
     for (let top = this.#open.peek(); top !== undefined; top = this.#open.peek()) {
       if (!top.cls.blocked && top.cls.head() === top.head) return top.head;
@@ -62,13 +62,13 @@ export class PoolQueue {
     }
   }
 
-  /** Tries a class again without an event: its first Run is one that the others cannot stand for. */
+  /** Retries a class without an event, because its first Run may have a different result than the other Runs. */
   reopen(cls: RunClass): void {
     this.#unsubscribe(cls);
     this.#offer(cls, cls.head());
   }
 
-  /** The class waits until one of the topics is woken. */
+  /** Blocks the class until one of the topics is woken. */
   block(cls: RunClass, waiting: Waiting): void {
     this.#unsubscribe(cls);
     cls.waiting = waiting;
@@ -79,7 +79,7 @@ export class PoolQueue {
     }
   }
 
-  /** Opens the classes that wait for the topic; returns how many. */
+  /** Unblocks the classes that are waiting for the topic, and returns their number. */
   wake(topic: Topic, test?: (head: Workload) => boolean): number {
     let woken = 0;
     for (const cls of [...(this.#topics.get(topic) ?? [])]) {
@@ -91,7 +91,7 @@ export class PoolQueue {
     return woken;
   }
 
-  /** Opens the classes that wait for the topic, but only for one Pod; they keep waiting for their topics beside it. */
+  /** Unblocks the classes that are waiting for the topic, but only for one Pod. They also keep waiting for their topics. */
   hint(topic: Topic, podKey: string, test: (head: Workload) => boolean): number {
     let woken = 0;
     for (const cls of this.#topics.get(topic) ?? []) {
@@ -105,8 +105,8 @@ export class PoolQueue {
   }
 
   /**
-   * A Run was placed on a Pod: those before it that wait for room there, or anywhere, were overtaken. Each time that happened
-   * `limit` times to one of them it is tried again, so that a Pod can be kept free for it.
+   * Records that a Run was assigned to a Pod, overtaking the earlier Runs that are waiting for capacity on that Pod or on any
+   * Pod. A Run is retried each time it has been overtaken `limit` times, so that a Pod can be reserved for it.
    */
   noteOvertaking(placed: Workload, podKey: string, limit: number): void {
     for (const topic of [capacityTopic, podTopic(podKey)]) {

@@ -2,7 +2,7 @@ import { LabelIndex } from "./label-index.ts";
 import { Repellents } from "./repellents.ts";
 import { load, type Slot } from "./slot.ts";
 
-/** Shares of load that are told apart by the index; within one of them Pods are compared exactly when they are scored. */
+/** The number of load buckets in the index. Within a bucket, Pods are compared exactly when they are scored. */
 const steps = 16;
 const unresponsiveBucket = steps + 1;
 const unavailableBucket = steps + 2;
@@ -22,12 +22,12 @@ export class Pool {
     this.key = key;
   }
 
-  /** Number of Pods with the label of the Runtime, whatever their state. */
+  /** The number of Pods with the Runtime's label, in any state. */
   get size(): number {
     return this.#slots.size;
   }
 
-  /** Whether there is nothing left to know of it. */
+  /** Whether the pool has no state left. */
   get empty(): boolean {
     return this.#slots.size === 0 && this.labels.size === 0;
   }
@@ -36,12 +36,12 @@ export class Pool {
     return this.#slots.get(podKey);
   }
 
-  /** The Pods from the emptiest to the fullest, then unresponsive ones, then those that take no Runs. */
+  /** Yields the Pods from emptiest to fullest, then the unresponsive Pods, and then the Pods that accept no Runs. */
   *byLoad(): Generator<Slot, void, void> {
     for (const bucket of this.#buckets) yield* bucket;
   }
 
-  /** Puts a Pod where it belongs now, at the end of its equals: equals take turns. */
+  /** Moves a Pod to the end of its current bucket, so that equally loaded Pods take turns. */
   place(slot: Slot): void {
     this.#slots.set(slot.key, slot);
     const bucket = bucketOf(slot);

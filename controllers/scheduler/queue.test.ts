@@ -15,7 +15,7 @@ const waiting = (...topics: Topic[]): Waiting => ({
   holdable: undefined,
 });
 
-/** Takes Runs out of a queue as if each could be placed. */
+/** Removes Runs from a queue as if each could be scheduled. */
 function drain(queue: Queue, limit = Number.POSITIVE_INFINITY): string[] {
   const names: string[] = [];
   for (let entry = queue.next(); entry !== undefined && names.length < limit; entry = queue.next()) {
@@ -31,7 +31,7 @@ function filled(...runs: [string, RunOptions?][]): Queue {
   return queue;
 }
 
-test("by priority, then age, then order of arrival", () => {
+test("Runs are ordered by priority, then age, then arrival", () => {
   const queue = filled(
     ["young", { created: 5 }],
     ["old", { created: 1 }],
@@ -42,7 +42,7 @@ test("by priority, then age, then order of arrival", () => {
   expect(drain(queue)).toEqual(["urgent", "old", "twin-b", "twin-a", "young"]);
 });
 
-test("namespaces take turns, then the Runtimes of a namespace: a long queue delays nobody", () => {
+test("namespaces and their Runtimes take turns, so a long queue does not delay others", () => {
   const queue = new Queue();
   for (let i = 0; i < 6; i++) queue.add(makeWorkload(`a${i}`, { namespace: "a" }), 0);
   for (let i = 0; i < 2; i++) queue.add(makeWorkload(`b-bash${i}`, { namespace: "b" }), 0);
@@ -50,7 +50,7 @@ test("namespaces take turns, then the Runtimes of a namespace: a long queue dela
   expect(drain(queue)).toEqual(["a0", "b-bash0", "a1", "b-py0", "a2", "b-bash1", "a3", "b-py1", "a4", "a5"]);
 });
 
-test("when the first of a class is blocked none of the class is tried, others are", () => {
+test("blocking the first Run of a class blocks the whole class, but no other class", () => {
   const queue = filled(["a1"], ["a2"], ["big", { requests: { runs: 2 } }], ["a3"]);
   const first = queue.next();
   expect(first?.run.name).toBe("a1");
@@ -83,7 +83,7 @@ test("Runs of different workspaces do not block each other", () => {
   expect(drain(queue)).toEqual(["b"]);
 });
 
-test("a Run with changed labels keeps its place and its waiting time", () => {
+test("a Run with changed labels keeps its position and its waiting time", () => {
   const queue = new Queue();
   const old = makeWorkload("a");
   queue.add(old, 5);
@@ -109,13 +109,13 @@ test("a Run that was overtaken as often as the limit allows is tried again", () 
 
 interface Model {
   readonly runs: Map<string, Workload>;
-  /** Names of classes (here: requested places) that are blocked. */
+  /** The blocked classes, identified here by their number of requested slots. */
   readonly blocked: Set<number>;
 }
 
 const sizeOf = (run: Workload) => run.requests.runs ?? 0;
 
-/** The first in order among the Runs of open classes. */
+/** Returns the first Run among the unblocked classes. */
 function expected({ runs, blocked }: Model): Workload | undefined {
   return [...runs.values()].filter((run) => !blocked.has(sizeOf(run))).sort((a, b) => (isBefore(a, b) ? -1 : 1))[0];
 }
@@ -133,7 +133,7 @@ const step = fc.oneof(
   fc.record({ kind: fc.constant("wake" as const), places: fc.integer({ min: 1, max: 3 }) }),
 );
 
-test("whatever happens, the next one is the first in order of all that are not blocked", () => {
+test("the next Run is always the first of all unblocked Runs", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
       const queue = new Queue();
@@ -163,7 +163,7 @@ test("whatever happens, the next one is the first in order of all that are not b
             queue.remove(entry.run.uid);
           }
         }
-        // A class that nobody is in any more is forgotten, and with it that it was blocked.
+        // An empty class is forgotten, along with the fact that it was blocked.
         for (const places of [...model.blocked]) {
           if (![...model.runs.values()].some((run) => sizeOf(run) === places)) model.blocked.delete(places);
         }

@@ -6,7 +6,7 @@ import type { Topic } from "./topics.ts";
 import type { Workload } from "./workload.ts";
 
 interface Namespace {
-  /** Pools that have waiting Runs, and those of them whose turn may come. */
+  /** The pools that have waiting Runs, and the subset of them that is eligible for a turn. */
   readonly all: Set<PoolQueue>;
   readonly turns: Ring<PoolQueue>;
 }
@@ -20,7 +20,7 @@ interface Namespace {
 export class Queue {
   readonly #entries = new Map<string, Entry>();
   readonly #pools = new Map<string, PoolQueue>();
-  /** Namespaces and pools that may have something to try; one that has nothing drops out when its turn comes. */
+  /** The namespaces and pools that may have a Run to try. One that has none is dropped when its turn comes. */
   readonly #turns = new Ring<Namespace>();
   readonly #namespaces = new Map<string, Namespace>();
 
@@ -33,8 +33,8 @@ export class Queue {
   }
 
   /**
-   * Adds a Run, or takes note of changed labels of one that is in: it keeps its place and its waiting time.
-   * @param now monotonic
+   * Adds a Run, or updates the labels of a queued Run, which keeps its position and its waiting time.
+   * @param now the monotonic time
    */
   add(run: Workload, now: number): Entry {
     const old = this.#entries.get(run.uid);
@@ -48,7 +48,7 @@ export class Queue {
     return entry;
   }
 
-  /** Takes a Run out: it was placed, cancelled or deleted. */
+  /** Removes a Run that was scheduled, cancelled or deleted. */
   remove(runUID: string): Entry | undefined {
     const entry = this.#entries.get(runUID);
     if (entry === undefined) return undefined;
@@ -60,7 +60,8 @@ export class Queue {
   }
 
   /**
-   * The Run to try next. It stays in the queue until it is removed, or its class blocked; the turn passes on in any case.
+   * Returns the next Run to try. The Run stays in the queue until it is removed or its class is blocked. The turn advances
+   * either way.
    */
   next(): Entry | undefined {
     for (let namespace = this.#turns.peek(); namespace !== undefined; namespace = this.#turns.peek()) {
@@ -78,12 +79,12 @@ export class Queue {
     return undefined;
   }
 
-  /** No Pod can take the Run, and so none of its class: they all wait for the topics. */
+  /** Blocks the Run's whole class until one of the topics is woken, because no Pod can accept the Run. */
   block(entry: Entry, waiting: Waiting): void {
     if (entry.cls !== undefined) this.#pools.get(entry.run.pool)?.block(entry.cls, waiting);
   }
 
-  /** Tries the class of a Run again without an event. */
+  /** Retries a Run's class without an event. */
   reopen(entry: Entry): void {
     const pool = this.#pools.get(entry.run.pool);
     if (pool === undefined || entry.cls === undefined) return;
@@ -91,7 +92,7 @@ export class Queue {
     this.#giveTurn(entry.run.namespace, pool);
   }
 
-  /** The Run is told apart from others with the same requests by its labels from now on. */
+  /** From now on, distinguishes the Run from other Runs with the same requests by its labels. */
   separate(entry: Entry): void {
     const pool = this.#pools.get(entry.run.pool);
     if (pool === undefined) return;
@@ -101,8 +102,8 @@ export class Queue {
   }
 
   /**
-   * Something happened in a pool. Opens the classes that wait for it and whose first Run passes the test.
-   * @returns how many
+   * Handles an event in a pool. Unblocks the classes that are waiting for it and whose first Run passes the test.
+   * @returns the number of unblocked classes
    */
   wake(poolKey: string, topic: Topic, test?: (head: Workload) => boolean): number {
     const pool = this.#pools.get(poolKey);
@@ -111,7 +112,7 @@ export class Queue {
     return woken;
   }
 
-  /** Like {@link wake}, but only that Pod is worth a try. */
+  /** Like {@link wake}, but only the given Pod is tried. */
   hint(poolKey: string, topic: Topic, podKey: string, test: (head: Workload) => boolean): number {
     const pool = this.#pools.get(poolKey);
     const woken = pool?.hint(topic, podKey, test) ?? 0;

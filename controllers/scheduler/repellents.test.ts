@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { compileSelector } from "./label-selector.ts";
 import { Repellents } from "./repellents.ts";
 
-test("a Pod repels until the last of its Runs with that term has gone", () => {
+test("a Pod repels until its last Run with that term has ended", () => {
   const repellents = new Repellents();
   const selector = compileSelector({ matchLabels: { app: "x" } });
   repellents.add(selector, "p");

@@ -7,8 +7,8 @@ interface Repellent {
 }
 
 /**
- * The required anti-affinity terms of the active Runs of one pool. Anti-affinity is symmetric: a Run that wants to be apart from
- * others also keeps those away that come later, so the terms of active Runs count against every new one.
+ * The required anti-affinity terms of a pool's active Runs. Anti-affinity is symmetric, so the terms of active Runs also apply
+ * to every new Run.
  */
 export class Repellents {
   readonly #byKey = new Map<string, Repellent>();
@@ -32,7 +32,7 @@ export class Repellents {
     if (repellent.pods.size === 0) this.#byKey.delete(selector.key);
   }
 
-  /** The Pods whose Runs keep away a Run with these labels. Each distinct term is asked once. */
+  /** Returns the Pods whose Runs repel a Run with these labels. Each distinct term is evaluated once. */
   podsRepelling(labels: Labels): ReadonlySet<string> {
     const pods = new Set<string>();
     for (const { selector, pods: here } of this.#byKey.values()) {

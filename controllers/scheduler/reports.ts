@@ -14,10 +14,10 @@ export interface WaitReport {
   readonly message: string;
 }
 
-/** A class that is open is tried soon; whether it waits will be known then. */
+/** An unblocked class is tried soon, so by then it is known whether the class has to wait. */
 const openMs = 1000;
 
-/** Runs that are looked at in one go, so that 100,000 of them do not hold up everything else. */
+/** The number of Runs to examine in one batch, so that 100,000 Runs do not block everything else. */
 const chunk = 1000;
 
 /**
@@ -28,7 +28,7 @@ export class Reports {
   readonly #queue: Queue;
   readonly #due = new DueSet();
   readonly #written = new Map<string, Written>();
-  /** Runs of classes that wait for a new reason, to be looked at bit by bit. */
+  /** The Runs of classes that have a new waiting reason. They are examined in batches. */
   readonly #sweeps = new Map<RunClass, Iterator<Entry>>();
 
   constructor(queue: Queue) {
@@ -39,7 +39,7 @@ export class Reports {
     return this.#sweeps.size > 0 ? 0 : this.#due.next();
   }
 
-  /** A Run is in the queue; `status` is what it says at the moment. */
+  /** Records that a Run is in the queue, with its current `status`. */
   seen(entry: Entry, status: RunStatus | undefined, now: number): void {
     const { uid } = entry.run;
     const old = this.#written.get(uid);
@@ -56,7 +56,7 @@ export class Reports {
     this.#written.delete(uid);
   }
 
-  /** A decision made a class wait. All of its Runs are looked at only when the reason is a new one. */
+  /** Records that a decision blocked a class. All of its Runs are examined only if the reason is new. */
   blocked(cls: RunClass, waiting: Waiting, now: number): void {
     if (cls.reason !== waiting.reason) {
       cls.reason = waiting.reason;
@@ -68,12 +68,15 @@ export class Reports {
     if (head !== undefined) this.#look(head, now);
   }
 
-  /** The write of a report did not succeed. */
+  /** Schedules a retry for a report that could not be written. */
   again(uid: string, at: number): void {
     if (this.#queue.get(uid) !== undefined) this.#due.set(uid, at);
   }
 
-  /** The next Run whose time has come; undefined also when there is more to look at: {@link nextDue} tells. */
+  /**
+   * Returns the next Run that is due. It may also return undefined when more Runs remain to be examined, so check {@link
+   * nextDue}.
+   */
   take(now: number): WaitReport | undefined {
     let looks = this.#sweep(now, chunk);
     for (; looks > 0; looks--) {
@@ -91,7 +94,7 @@ export class Reports {
     return undefined;
   }
 
-  /** Looks at Runs of classes with a new reason; returns how many of the `looks` are left. */
+  /** Examines the Runs of classes with a new reason. Returns how many of the `looks` are left. */
   #sweep(now: number, looks: number): number {
     let left = looks;
     for (const [cls, entries] of this.#sweeps) {
@@ -108,7 +111,7 @@ export class Reports {
     return left;
   }
 
-  /** Sets the time at which the Run is looked at; true when that is now. */
+  /** Sets the time at which the Run is examined. Returns true if it is due now. */
   #look(entry: Entry, now: number): boolean {
     const { cls, run, since } = entry;
     const written = this.#written.get(run.uid);

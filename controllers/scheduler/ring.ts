@@ -1,4 +1,4 @@
-/** Things that take turns. All operations are O(1). */
+/** A round-robin collection. All operations are O(1). */
 export class Ring<T> {
   readonly #items = new Map<string, T>();
 
@@ -6,7 +6,7 @@ export class Ring<T> {
     return this.#items.size;
   }
 
-  /** Adds at the end; a key that is in keeps its turn. */
+  /** Adds an item at the end. An existing key keeps its turn. */
   add(key: string, item: T): void {
     if (!this.#items.has(key)) this.#items.set(key, item);
   }
@@ -15,12 +15,12 @@ export class Ring<T> {
     this.#items.delete(key);
   }
 
-  /** Whose turn it is. */
+  /** Returns the item whose turn it is. */
   peek(): T | undefined {
     return this.#items.values().next().value;
   }
 
-  /** Takes out the one whose turn it is. */
+  /** Removes the item whose turn it is. */
   dropFirst(): void {
     for (const key of this.#items.keys()) {
       this.#items.delete(key);
@@ -28,7 +28,7 @@ export class Ring<T> {
     }
   }
 
-  /** Gives the turn to the next one. */
+  /** Advances to the next item. */
   rotate(): void {
     for (const [key, item] of this.#items) {
       this.#items.delete(key);

@@ -6,28 +6,28 @@ import { isBefore, type Workload } from "./workload.ts";
 /** A Pending Run in the queue. */
 export interface Entry {
   readonly run: Workload;
-  /** Monotonic time since which it waits. */
+  /** The monotonic time at which the Run started waiting. */
   readonly since: number;
-  /** How many Runs that come after it were placed while no Pod had room for it. */
+  /** The number of later Runs that were scheduled while no Pod had capacity for this Run. */
   overtaken: number;
   /** Undefined once it has left the queue. */
   cls: RunClass | undefined;
 }
 
 /**
- * Pending Runs of one pool that every Pod answers alike: same requests, workspace, references and required affinity. When the first of
- * them cannot be placed, none can, so one decision stands for thousands of Runs.
+ * Pending Runs of one pool that every Pod treats alike, because they have the same requests, workspace, references and required
+ * affinity. If the first Run cannot be scheduled, none can, so one decision covers thousands of Runs.
  */
 export class RunClass {
   readonly key: string;
-  /** Set since no Pod could take the first Run: why, and what would wake the class. */
+  /** Set while no Pod can accept the first Run. It holds the reason and the events that would wake the class. */
   waiting: Waiting | undefined;
   /**
-   * Pods on which something was freed since then. All others still refuse the first Run, so only these are tried: a place that
-   * becomes free costs a look at one Pod and not at all of them.
+   * The Pods on which capacity has been freed since the class was blocked. All other Pods still reject the first Run, so a freed
+   * slot requires examining only one Pod.
    */
   readonly hints = new Set<string>();
-  /** The reason of the last time it was blocked, and since when (monotonic) it has been that one. */
+  /** The reason why the class was last blocked, and the monotonic time at which that reason first applied. */
   reason: Waiting["reason"] | undefined;
   reasonSince = 0;
   readonly #members = new Set<Entry>();
@@ -46,12 +46,12 @@ export class RunClass {
     return this.waiting !== undefined && this.hints.size === 0;
   }
 
-  /** All its Runs, in no order. */
+  /** All of the class's Runs, in no particular order. */
   get entries(): Iterable<Entry> {
     return this.#members;
   }
 
-  /** The Run that is next in order. Those that have left are not searched for in the heap: they are skipped here. */
+  /** Returns the next Run. Removed Runs stay in the heap, and are skipped here. */
   head(): Entry | undefined {
     for (let top = this.#heap.peek(); top !== undefined; top = this.#heap.peek()) {
       if (this.#members.has(top)) return top;
@@ -74,8 +74,8 @@ export class RunClass {
 }
 
 /**
- * The class of a Run.
- * @param withLabels labels count as well: where Runs on the Pods keep others away by their labels
+ * Returns the key of a Run's class.
+ * @param withLabels whether to include the labels, which matter if active Runs repel others by label
  */
 export function classKey(run: Workload, withLabels = false): string {
   const { required, requiredAnti } = run.affinity;

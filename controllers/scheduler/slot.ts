@@ -2,25 +2,25 @@ import type { Amounts } from "#api/quantity.ts";
 import type { PodView } from "./pod-view.ts";
 import { isBefore, type Workload } from "./workload.ts";
 
-/** What is known of one Pod: what it has, and what is charged to it. Only the ledger changes it. */
+/** A Pod's capacity and the Runs that are charged to it. Only the ledger modifies it. */
 export interface Slot {
   /** `namespace/uid` of the Pod. */
   readonly key: string;
-  /** Absent while only Runs tell of the Pod: it is gone, or not seen yet. */
+  /** Absent while the Pod is known only from Runs, because it was deleted or has not been observed yet. */
   view: PodView | undefined;
   /** Sum of the requests of `runs`. */
   readonly used: Map<string, number>;
   /** Active and reserved Runs by UID. */
   readonly runs: Map<string, Workload>;
-  /** How many of `runs` want the Pod to themselves. */
+  /** How many of `runs` need the Pod exclusively. */
   exclusive: number;
-  /** A waiting Run for which the Pod is kept free: nobody that comes after it in order gets in. */
+  /** The waiting Run for which the Pod is reserved. Runs that are behind it in the queue cannot use the Pod. */
   heldFor: Workload | undefined;
-  /** Did not claim a Run in time and has claimed none since: taken only when no other Pod fits. */
+  /** The Pod failed to claim a Run in time and has claimed none since. It is chosen only if no other Pod fits. */
   unresponsive: boolean;
-  /** An isolated Pod that was seen to claim its Run. Its agent knows that, too, and would hand another one back. */
+  /** Set on an isolated Pod that has claimed its Run. Its agent would hand back any other Run. */
   spent?: true;
-  /** Position in the load index of its pool; -1 when it is not in one. */
+  /** The position in the pool's load index, or -1 if the Pod is not indexed. */
   bucket: number;
 }
 
@@ -66,8 +66,8 @@ export function canUse(slot: Slot, run: Workload): boolean {
 }
 
 /**
- * How full the Pod is: the largest used share of any resource, 0 to 1 (above 1 when over-committed). With `extra`, after that Run
- * was added.
+ * Returns the largest used share of any resource, from 0 to 1, or above 1 if the Pod is overcommitted. With `extra`, includes
+ * that Run.
  */
 export function load(slot: Slot, extra?: Workload): number {
   const capacity = slot.view?.capacity ?? {};

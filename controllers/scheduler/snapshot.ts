@@ -6,28 +6,28 @@ import type { Slot } from "./slot.ts";
 import type { Workload } from "./workload.ts";
 import { type ResolvedWorkspace, resolveWorkspace } from "./workspace.ts";
 
-/** What placement needs to know of a Runtime. */
+/** The properties of a Runtime that scheduling needs. */
 export interface RuntimeView {
   readonly uid: string;
   readonly deleting: boolean;
-  /** Capacity of each Pod by the Runtime's spec. */
+  /** The capacity of each Pod, according to the Runtime's spec. */
   readonly capacity: Amounts;
   /** Keys of the Secrets and ConfigMaps that its Runs may refer to. */
   readonly references: readonly string[];
 }
 
-/** One required term and the Pods on which it holds; `seed` when it holds everywhere because the Run may start the cohort. */
+/** A required term and the Pods that satisfy it. With `seed`, every Pod satisfies it, because the Run may start the cohort. */
 export interface AffinityTerm {
   readonly pods: ReadonlyMap<string, number>;
   readonly seed: boolean;
 }
 
-/** Answers to the affinity questions of one Run, found once for all Pods. Pods are named by key. */
+/** A Run's affinity, evaluated once for all Pods. Pods are identified by key. */
 export interface AffinityView {
   readonly required: readonly AffinityTerm[];
-  /** Pods with Runs that the Run wants to be apart from. */
+  /** The Pods with Runs that match this Run's anti-affinity. */
   readonly avoided: ReadonlySet<string>;
-  /** Pods with Runs that want to be apart from this one. */
+  /** The Pods with Runs whose anti-affinity matches this Run. */
   readonly repelling: ReadonlySet<string>;
   readonly preferred: readonly { readonly weight: number; readonly pods: ReadonlyMap<string, number> }[];
   readonly preferredAnti: readonly { readonly weight: number; readonly pods: ReadonlyMap<string, number> }[];
@@ -43,7 +43,7 @@ export function podsOfCohort({ required }: AffinityView): ReadonlyMap<string, nu
   return few;
 }
 
-/** The world as one decision sees it. */
+/** The cluster state that one decision uses. */
 export interface Snapshot {
   readonly runtime: RuntimeView | undefined;
   readonly pool: Pool;
@@ -52,7 +52,7 @@ export interface Snapshot {
   readonly affinity: AffinityView;
 }
 
-/** What a snapshot is taken from. */
+/** The source of a snapshot. */
 export interface World {
   runtime(namespace: string, name: string): RuntimeView | undefined;
   pool(key: string): Pool;
@@ -91,8 +91,8 @@ function viewAffinity(run: Workload, pool: Pool): AffinityView {
 }
 
 /**
- * The first Run of a cohort finds nobody to be with: when no active Run of the pool matches and the Run matches its own term, any
- * Pod will do. Runs of other Runtimes do not count, since this Run can never be on their Pods.
+ * The first Run of a cohort has no Run to join. If no active Run in the pool matches the term and the Run matches it itself, any
+ * Pod is acceptable. Runs of other Runtimes do not count, because this Run can never use their Pods.
  */
 function viewTerm(run: Workload, term: Selector, pool: Pool): AffinityTerm {
   const pods = pool.labels.podsMatching(term);

@@ -1,18 +1,18 @@
 /**
- * What a waiting Run can wait for, within one pool. A class of waiting Runs is woken by these and by nothing else, so that an
- * event costs as much as there are Runs it can help.
+ * The events within a pool that a Run can wait for. Only these events wake a class of waiting Runs, so the cost of an event is
+ * proportional to the number of Runs that it can help.
  */
 export type Topic = "runtime" | "pods" | "capacity" | "affinity" | `pod:${string}` | `workspace:${string}`;
 
-/** The Runtime of the pool appeared, changed or went. */
+/** The pool's Runtime was created, changed or deleted. */
 export const runtimeTopic: Topic = "runtime";
-/** A Pod of the pool became available, or stopped to be. */
+/** A Pod of the pool became available or unavailable. */
 export const podsTopic: Topic = "pods";
-/** Something was freed on a Pod of the pool. */
+/** Capacity was freed on a Pod of the pool. */
 export const capacityTopic: Topic = "capacity";
 /** A Run started or ended on a Pod of the pool. */
 export const affinityTopic: Topic = "affinity";
-/** Either of the two above, on that very Pod. */
+/** Either of the two events above, on this specific Pod. */
 export const podTopic = (podKey: string): Topic => `pod:${podKey}`;
-/** That workspace of the namespace changed. */
+/** The named workspace in the namespace changed. */
 export const workspaceTopic = (name: string): Topic => `workspace:${name}`;

@@ -18,7 +18,7 @@ export interface Affinity {
   readonly preferredAnti: readonly Weighted[];
 }
 
-/** What placing a Run depends on: everything but its status. */
+/** The properties of a Run that scheduling depends on, apart from its status. */
 export interface Workload {
   readonly uid: string;
   /** `namespace/name` of the Run. */
@@ -26,32 +26,32 @@ export interface Workload {
   readonly namespace: string;
   readonly name: string;
   readonly runtime: string;
-  /** `namespace/runtime`: the pool of Pods that can hold it. */
+  /** The pool of Pods that can run it, as `namespace/runtime`. */
   readonly pool: string;
   readonly labels: Labels;
   readonly requests: Amounts;
-  /** `isolation: Pod`: it has its Pod to itself. */
+  /** Whether the Run has `isolation: Pod`, and therefore needs a dedicated Pod. */
   readonly exclusive: boolean;
-  /** A session or a function: its creator waits for it to become ready. */
+  /** Whether the Run is a session or a function, whose creator is waiting for it to become ready. */
   readonly interactive: boolean;
   readonly workspace: string | undefined;
   readonly priority: number;
-  /** Creation, milliseconds since the epoch. */
+  /** The creation time, in milliseconds since the epoch. */
   readonly createdAt: number;
-  /** Position in which this scheduler saw it first: creation times have a resolution of one second only. */
+  /** The order in which this scheduler first observed the Run. Creation times have a resolution of only one second. */
   readonly arrival: number;
   readonly affinity: Affinity;
-  /** Keys of the Secrets and ConfigMaps that it refers to, each once, in order. */
+  /** The sorted, unique keys of the Secrets and ConfigMaps that the Run refers to. */
   readonly references: readonly string[];
 }
 
 const nowhere: Affinity = { required: [], requiredAnti: [], preferred: [], preferredAnti: [] };
 const noLabels: Labels = {};
 
-/** What an active Run counts for whose requests cannot be read: it holds at least a place. */
+/** An active Run whose requests cannot be parsed still occupies one slot. */
 const oneSlot: Amounts = { runs: 1 };
 
-/** `namespace/runtime`, the name of a pool. */
+/** Returns the name of a pool, `namespace/runtime`. */
 export const poolKey = (namespace: string | undefined, runtime: string): string => `${namespace ?? ""}/${runtime}`;
 
 /**
@@ -95,7 +95,7 @@ function affinityOf(run: Run): Affinity {
   };
 }
 
-/** Whether `a` is placed before `b`: the higher priority first, then the older one. */
+/** Whether `a` is scheduled before `b`. Higher priority comes first, and then the older Run. */
 export function isBefore(a: Workload, b: Workload): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
   if (a.createdAt !== b.createdAt) return a.createdAt < b.createdAt;
@@ -103,8 +103,9 @@ export function isBefore(a: Workload, b: Workload): boolean {
 }
 
 /**
- * Whether the start or the end of a Run can make a Pod fit, by affinity, for one that waits. A start gives it company. An end takes
- * away what it avoids or what avoids it, and the end of the last one of a cohort lets a new one begin elsewhere.
+ * Whether the start or end of a Run can make a Pod satisfy a waiting Run's affinity. A start can provide a matching Run. An end
+ * can remove an anti-affinity conflict in either direction, and the end of a cohort's last Run lets a new cohort start
+ * elsewhere.
  */
 export function helps(change: "taken" | "freed", changed: Workload, waiting: Workload): boolean {
   const { required, requiredAnti } = waiting.affinity;

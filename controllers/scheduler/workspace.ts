@@ -4,7 +4,7 @@ import { podKey } from "./pod-view.ts";
 import type { Slot } from "./slot.ts";
 import type { Workload } from "./workload.ts";
 
-/** The one Pod that holds the workspace of a Run, or why there is none to use. Found once for each decision. */
+/** The Pod that holds a Run's workspace, or the reason why there is no usable Pod. It is resolved once per decision. */
 export type ResolvedWorkspace =
   | { readonly kind: "bound"; readonly name: string; readonly slot: Slot }
   | {

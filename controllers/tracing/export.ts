@@ -8,10 +8,13 @@ import { ownerOf } from "#controllers/workflow-run/family.ts";
 import type { Logger } from "#kube/ports.ts";
 import { type SpanTree, spansOf } from "./spans.ts";
 
-/** Spans that wait for a collector; more than the largest status has. Further ones are dropped. */
+/**
+ * The maximum number of spans that wait for a collector, which is more than the largest status produces. Further spans are
+ * dropped.
+ */
 const maxQueueSize = 16_384;
 
-/** Sends a trace of each WorkflowRun when it ends. A collector that is away holds nothing up. @param url for OTLP over HTTP */
+/** Sends a trace for each WorkflowRun when it ends. An unavailable collector blocks nothing. @param url the OTLP/HTTP endpoint */
 export function traceWorkflows(informers: Informers, url: string, logger: Logger): { stop(): Promise<void> } {
   const provider = new TracerProvider({
     resource: resourceFromAttributes({ "service.name": "kruntimes" }),

@@ -1,4 +1,7 @@
-/** A WorkflowRun that has ended as a tree of spans. Made of its status, so a change of controllers leaves no gap. Pure. */
+/**
+ * Converts a finished WorkflowRun to a tree of spans. The conversion is pure and uses the status, so a controller failover
+ * leaves no gap.
+ */
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#api/time.ts";
 import type { Informers } from "#controllers/informers.ts";
@@ -9,16 +12,16 @@ export interface SpanTree {
   /** Milliseconds since the epoch. */
   readonly start: number;
   readonly end: number;
-  /** Its reason. Messages stay in the cluster: they quote what programs print. */
+  /** The failure reason. Messages never leave the cluster, because they quote program output. */
   readonly error: string | undefined;
-  /** By OpenTelemetry's conventions for CI/CD and Kubernetes. */
+  /** Follows OpenTelemetry's conventions for CI/CD and Kubernetes. */
   readonly attributes: Readonly<Record<string, string | number | undefined>>;
   readonly children: readonly SpanTree[];
 }
 
 type Part = Pick<JobStatus, "startTime" | "completionTime" | "reason" | "attempt"> & { readonly phase: string };
 
-/** None for what never began. */
+/** Builds a span, unless the part never started. */
 function span(name: string, part: Part, attributes: SpanTree["attributes"], children: SpanTree[]): SpanTree[] {
   const [start, end] = [parseTime(part.startTime), parseTime(part.completionTime)];
   if (start === undefined || end === undefined) return [];
@@ -35,7 +38,7 @@ function span(name: string, part: Part, attributes: SpanTree["attributes"], chil
   ];
 }
 
-/** The last attempt of a run; the first one begins with its creation. */
+/** Returns the spans of a run's last attempt. The first attempt starts when the run is created. */
 export function spansOf(
   { metadata, spec, status }: WorkflowRun,
   caches: Pick<Informers, "runs" | "workflowRuns">,
@@ -60,7 +63,7 @@ export function spansOf(
       level < maxLevels && job.workflowRunName
         ? caches.workflowRuns.get(`${namespace}/${job.workflowRunName}`)
         : undefined;
-    // That a short run below had begun is never written down in its job.
+    // A job never records the start of a short child run.
     const part = { startTime: used?.metadata.creationTimestamp ?? "", ...job };
     return span(
       id,

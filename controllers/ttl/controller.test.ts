@@ -17,7 +17,7 @@ const start = () =>
 
 const spec = (change: Partial<RunSpec> = {}): RunSpec => ({ runtime: "bash", source: { inline: "exit" }, ...change });
 
-/** A Run that ended as Cancelled so many milliseconds ago. */
+/** Creates a Run that ended as Cancelled the given number of milliseconds ago. */
 function ended(name: string, ttl: number | undefined, agoMs = 0) {
   const object = {
     metadata: { name, namespace: "default" },
@@ -29,7 +29,7 @@ function ended(name: string, ttl: number | undefined, agoMs = 0) {
   });
 }
 
-test("a Run is deleted its TTL after it ended, and not before", async () => {
+test("a Run is deleted when its TTL expires, and not before", async () => {
   await start();
   await ended("a", 60);
   await plane.elapse(59_000);
@@ -38,7 +38,7 @@ test("a Run is deleted its TTL after it ended, and not before", async () => {
   expect(await plane.find(runs, "a")).toBeUndefined();
 });
 
-test("a TTL of zero deletes at once; without a TTL a Run is kept", async () => {
+test("a TTL of zero deletes immediately, and a Run without a TTL is kept", async () => {
   await start();
   await ended("zero", 0);
   await ended("kept", undefined);
@@ -47,7 +47,7 @@ test("a TTL of zero deletes at once; without a TTL a Run is kept", async () => {
   expect(await plane.find(runs, "kept")).toBeDefined();
 });
 
-test("after a restart what is overdue goes at once", async () => {
+test("overdue objects are deleted immediately after a restart", async () => {
   await ended("a", 60, 100_000);
   await start();
   await plane.settle();
@@ -57,21 +57,18 @@ test("after a restart what is overdue goes at once", async () => {
 test.each([
   ["behind", 90_000],
   ["ahead", -90_000],
-])(
-  "the clock of the agent that wrote the end may be %s: a Run is found for its TTL after the end was seen",
-  async (_, behindMs) => {
-    await start();
-    const object = { metadata: { name: "a", namespace: "default" }, spec: spec({ ttlSecondsAfterFinished: 60 }) };
-    const made = await plane.create(runs, object);
-    await plane.settle();
-    const completionTime = timestamp(plane.clock.now() - behindMs);
-    await plane.client.of(runs).update({ ...made, status: { phase: "Cancelled", completionTime } }, "status");
-    await plane.elapse(59_000);
-    expect(await plane.find(runs, "a")).toBeDefined();
-    await plane.elapse(2000);
-    expect(await plane.find(runs, "a")).toBeUndefined();
-  },
-);
+])("with the agent's clock %s, a Run is kept for its TTL after its end was observed", async (_, behindMs) => {
+  await start();
+  const object = { metadata: { name: "a", namespace: "default" }, spec: spec({ ttlSecondsAfterFinished: 60 }) };
+  const made = await plane.create(runs, object);
+  await plane.settle();
+  const completionTime = timestamp(plane.clock.now() - behindMs);
+  await plane.client.of(runs).update({ ...made, status: { phase: "Cancelled", completionTime } }, "status");
+  await plane.elapse(59_000);
+  expect(await plane.find(runs, "a")).toBeDefined();
+  await plane.elapse(2000);
+  expect(await plane.find(runs, "a")).toBeUndefined();
+});
 
 test("a TTL that is set or changed after the end counts from the end", async () => {
   await start();
@@ -94,7 +91,7 @@ test("a Run that has not ended is kept, whatever its TTL", async () => {
   expect(await plane.find(runs, "a")).toBeDefined();
 });
 
-test("a Run of a WorkflowRun lives as long as that, also when somebody gave it a TTL", async () => {
+test("a WorkflowRun's Run lives as long as the WorkflowRun, even if it has a TTL", async () => {
   await start();
   const owner = await plane.create(workflowRuns, {
     metadata: { name: "w", namespace: "default" },
@@ -112,7 +109,7 @@ test("a Run of a WorkflowRun lives as long as that, also when somebody gave it a
   expect(await plane.find(runs, "child")).toBeDefined();
 });
 
-test("a Run that somebody else's controller made goes by its TTL", async () => {
+test("a Run owned by a third-party controller is deleted after its TTL", async () => {
   await start();
   const owner = { apiVersion: "example.com/v1", kind: "CronRun", name: "nightly", uid: "u", controller: true };
   await plane.create(
@@ -141,7 +138,7 @@ function endedWorkflowRun(name: string, agoMs: number) {
   );
 }
 
-test("a WorkflowRun that ended while no controller was there is kept for its TTL from when it was first seen", async () => {
+test("a WorkflowRun that ended during an outage is kept for its TTL after it is first observed", async () => {
   await endedWorkflowRun("w", 1_000_000);
   await start();
   await plane.elapse(59_000);
@@ -150,7 +147,7 @@ test("a WorkflowRun that ended while no controller was there is kept for its TTL
   expect(await plane.find(workflowRuns, "w")).toBeUndefined();
 });
 
-test("a WorkflowRun stays until actions that it has recorded are told: nobody else knows what was made of them", async () => {
+test("a WorkflowRun is kept until the results of its recorded actions are reported", async () => {
   await start();
   const made = await endedWorkflowRun("w", 0);
   const at = timestamp(plane.clock.now());
@@ -169,7 +166,7 @@ test("a WorkflowRun stays until actions that it has recorded are told: nobody el
 test.each([
   ["in the past", 1_000_000],
   ["in the future", -1_000_000],
-])("a WorkflowRun whose end is %s, by the clock of who wrote it, is kept for its TTL", async (_, agoMs) => {
+])("a WorkflowRun whose recorded end is %s is kept for its TTL", async (_, agoMs) => {
   await start();
   await endedWorkflowRun("w", agoMs);
   await plane.elapse(59_000);

@@ -14,7 +14,7 @@ import { isConflict, isNotFound } from "#kube/transport.ts";
 /** An object that is deleted some time after its end. */
 type Finishable = Resource<{ ttlSecondsAfterFinished?: number }, { phase: string; completionTime?: string }>;
 
-/** Milliseconds until the object is to be deleted; zero or less means now. */
+/** Returns the milliseconds until the object should be deleted. Zero or less means now. */
 export function timeLeft(ttlSeconds: number, finishedAt: number, now: number): number {
   return finishedAt + ttlSeconds * 1000 - now;
 }
@@ -43,8 +43,8 @@ const isStep = ({ metadata }: Run) =>
   metadata.ownerReferences?.some(({ controller, kind }) => controller && kind === workflowRuns.kind) ?? false;
 
 /**
- * Deletes WorkflowRuns `ttlSecondsAfterFinished` after their end. The time counts from when this controller first saw
- * the end, if that is later: after an outage people still find what ended meanwhile.
+ * Deletes WorkflowRuns `ttlSecondsAfterFinished` after they end. The TTL counts from when this controller first observed the
+ * end, if that is later, so users can still find runs that ended during an outage.
  */
 export function createWorkflowRunTtl(deps: ControllerDeps, informers: Informers): Controller {
   const firstSeen = new Map<string, number>();
@@ -60,7 +60,7 @@ export function createWorkflowRunTtl(deps: ControllerDeps, informers: Informers)
     }
     const seen = firstSeen.get(uid) ?? deps.clock.now();
     firstSeen.set(uid, seen);
-    // What was made of these actions is known from here alone, until they are told.
+    // The results of these actions exist only here until they are reported.
     if ((run.status?.appliedActions ?? []).length > 0) return undefined;
     return Math.max(completed, seen);
   });
@@ -71,7 +71,10 @@ function createTtl<T extends Finishable>(
   deps: ControllerDeps,
   resource: ResourceType<T>,
   informer: Informer<T>,
-  /** When it ended, milliseconds since the epoch; undefined while it has not, or is not ours to delete. */
+  /**
+   * Returns when the object ended, in milliseconds since the epoch. Returns undefined if it has not ended, or if this controller
+   * must not delete it.
+   */
   finishedAt: (object: T) => number | undefined,
 ): Controller {
   const client = deps.client.of(resource);
@@ -88,7 +91,7 @@ function createTtl<T extends Finishable>(
     const waiting = dueIn(cached) ?? 0;
     if (waiting > 0) return after(waiting, "TTL");
     try {
-      // Deletion is for ever: what decides is the object as it is now.
+      // Deletion is permanent, so decide on the live object.
       const live = await client.get(cached.metadata);
       const left = live.metadata.uid === cached.metadata.uid ? dueIn(live) : undefined;
       if (left === undefined) return done;

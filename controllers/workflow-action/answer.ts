@@ -15,16 +15,16 @@ import {
   workflowActionStatus,
 } from "#machines/workflow-action.ts";
 
-/** What becomes of an action. */
+/** The result of a WorkflowAction. */
 export type Answer = Omit<AppliedAction, "uid" | "name" | "action">;
 
-/** Answers WorkflowActions: the only writer of their status. */
+/** Writes the results of WorkflowActions. It is the only writer of their status. */
 export interface Answering {
-  /** The action as it is now, live; undefined when it is gone, or another one has its name. */
+  /** Reads the action from the API server. Returns undefined if it was deleted or replaced by an action with the same name. */
   find(action: Pick<AppliedAction, "uid" | "name">, namespace: string | undefined): Promise<WorkflowAction | undefined>;
   /**
-   * Writes the answer to an action that was read live; one that has ended is left alone.
-   * @throws StatusError, a conflict among them: read it again
+   * Writes the result of an action that was read from the API server. A finished action is left unchanged.
+   * @throws StatusError, including a conflict, after which the action must be read again
    */
   answer(live: WorkflowAction, answer: Answer): Promise<void>;
 }

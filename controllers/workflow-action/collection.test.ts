@@ -1,4 +1,4 @@
-/** WorkflowActions that were answered go after their TTL, not before; those that wait stay. */
+/** Processed WorkflowActions are deleted after their TTL and not before. Pending WorkflowActions are kept. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
@@ -19,7 +19,7 @@ test.each([
   ["applied", "Suspend"],
   ["refused", "Resume"],
   ["not known", "Skip"],
-])("an action that was %s goes after its TTL, and not before", async (_, action) => {
+])("an action that was %s is deleted after its TTL, and not before", async (_, action) => {
   await world.run("ci", { a: job(["one"]) });
   await world.ask("ci", action, {}, { name: "asked" });
   await world.plane.elapse(59_000);
@@ -28,7 +28,7 @@ test.each([
   expect(await isThere("asked")).toBe(false);
 });
 
-test("with a TTL of 0 an action goes as soon as it is answered", async () => {
+test("with a TTL of 0 an action is deleted as soon as it is processed", async () => {
   world.stop();
   await start(0);
   await world.run("ci", { a: job(["one"]) });
@@ -38,7 +38,7 @@ test("with a TTL of 0 an action goes as soon as it is answered", async () => {
   expect(await world.status("ci")).toMatchObject({ phase: "Suspended" });
 });
 
-test("an action that ended by hand and does not say when counts from its creation", async () => {
+test("a manually finished action without a completion time counts from its creation", async () => {
   await world.run("ci", { a: job(["one"]) });
   world.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { delayMs: 500 } : undefined;
@@ -51,7 +51,7 @@ test("an action that ended by hand and does not say when counts from its creatio
   expect(await isThere("by-hand")).toBe(false);
 });
 
-test("an action that waits stays, however old it is", async () => {
+test("a pending action is kept, however old it is", async () => {
   world.plane.api.faults.onRequest = ({ verb, resource }) =>
     verb === "get" && resource.startsWith("workflowruns.") ? { kind: "internal" } : undefined;
   await world.create("absent", "Stop", {}, { name: "waits" });
@@ -59,10 +59,10 @@ test("an action that waits stays, however old it is", async () => {
   expect(await world.action("waits")).toMatchObject({ metadata: { name: "waits" } });
 });
 
-test("the TTL is looked at again when it is over: an end that is newer than the cache counts", async () => {
+test("the TTL is rechecked on expiry, so an end that is newer than the cache counts", async () => {
   await world.run("ci", { a: job(["one"]) });
   await world.ask("ci", "Suspend", {}, { name: "asked" });
-  // The cache never hears of it.
+  // The cache never receives the event.
   world.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { drop: true } : undefined;
   await world.plane.elapse(30_000);
@@ -75,7 +75,7 @@ test("the TTL is looked at again when it is over: an end that is newer than the 
   expect(await isThere("asked")).toBe(false);
 });
 
-test("only the very action that was looked at is deleted: a namesake that comes meanwhile stays", async () => {
+test("only the examined action is deleted, not a new action with the same name", async () => {
   await world.run("ci", { a: job(["one"]) });
   await world.ask("ci", "Suspend", {}, { name: "asked" });
   let replaced = false;
@@ -91,7 +91,7 @@ test("only the very action that was looked at is deleted: a namesake that comes 
   expect(await world.action("asked")).toMatchObject({ spec: { action: "Resume" }, status: { phase: "Succeeded" } });
 });
 
-test("an action outlives its run for as long as its TTL", async () => {
+test("an action outlives its run until its TTL expires", async () => {
   await world.run("ci", { a: job(["one"]) });
   await world.ask("ci", "Stop", {}, { name: "asked" });
   await world.plane.client.of(workflowRuns).delete({ name: "ci", namespace });

@@ -6,7 +6,7 @@ import { createWorkflowActionController } from "./index.ts";
 const plane = new ControlPlane();
 afterEach(() => plane.stop());
 
-test("a run that is being deleted still says what was made of an action", async () => {
+test("a run that is being deleted still provides the result of an action", async () => {
   const metadata = { name: "ci", namespace: "default", finalizers: ["example.org/stays"] };
   const jobs = { a: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } };
   const run = await plane.create(workflowRuns, { metadata, spec: { jobs } });

@@ -13,13 +13,13 @@ import { createAnswering } from "./answer.ts";
 import { answersWithoutTarget } from "./without-target.ts";
 
 export interface ActionSettings {
-  /** How long an action is kept after it was answered, in seconds. */
+  /** How long an action is kept after it has been processed, in seconds. */
   readonly ttlSeconds: number;
 }
 
 const hasEnded = ({ status }: WorkflowAction) => status?.phase === "Succeeded" || status?.phase === "Failed";
 
-/** Why an action cannot have this WorkflowRun as its target; undefined when it can. */
+/** Returns why this WorkflowRun cannot be the action's target, or undefined if it can. */
 export function whyNotFound({ spec }: WorkflowAction, target: WorkflowRun | undefined): string | undefined {
   const { name, uid } = spec.workflowRef;
   if (target === undefined) return `there is no WorkflowRun ${name} in this namespace`;
@@ -30,8 +30,8 @@ export function whyNotFound({ spec }: WorkflowAction, target: WorkflowRun | unde
 }
 
 /**
- * Answers WorkflowActions that have no target, and deletes those that were answered long ago. An action with a target is the
- * business of the controller of WorkflowRuns, which is woken by the same events.
+ * Fails WorkflowActions that have no target, and deletes expired WorkflowActions. The WorkflowRun controller, which the same
+ * events wake, handles actions that have a target.
  */
 export function createWorkflowActionController(
   deps: ControllerDeps,
@@ -42,7 +42,7 @@ export function createWorkflowActionController(
   const actions = client.of(workflowActions);
   const answering = createAnswering(deps, informers);
   const controller = createController({ name: "workflow-action", reconcile, workers: 4, ...deps });
-  /** What runs that are gone had made of actions that are not told yet, by the UIDs of these. */
+  /** The unreported results that deleted runs had recorded, by action UID. */
   const lastWords = new Map<string, AppliedAction>();
   const decided = answersWithoutTarget(informers);
   informers.workflowActions.onChange((old, next) => {
@@ -81,9 +81,9 @@ export function createWorkflowActionController(
     const { name } = action.spec.workflowRef;
     const hasTarget = () => whyNotFound(action, informers.workflowRuns.get(`${namespace}/${name}`)) === undefined;
     if (hasTarget()) return done;
-    // A cache may be behind, and the answer is for ever.
+    // The cache may be stale, and the result is permanent.
     const target = await orNothing(client.of(workflowRuns).get({ name, namespace }));
-    // A run that is being deleted still says what was made of the action.
+    // A run that is being deleted still provides the action's result.
     const record = target?.status?.appliedActions?.find((each) => each.uid === uid) ?? lastWords.get(uid);
     const message = whyNotFound(action, target);
     if (message === undefined) return after(lookAgainMs, "the target is not in the cache yet");
@@ -96,7 +96,7 @@ export function createWorkflowActionController(
     return done;
   }
 
-  /** When it was answered; made by hand it may say nothing of that. */
+  /** Counts from when the action was processed. A manually written status may omit that time. */
   const leftOf = ({ metadata, status }: WorkflowAction): number => {
     const ended = parseTime(status?.completionTime) ?? parseTime(metadata.creationTimestamp) ?? 0;
     return ended + ttlSeconds * 1000 - clock.now();

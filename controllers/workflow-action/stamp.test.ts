@@ -16,14 +16,14 @@ const metadata = {
   annotations: { [annotations.actor]: "ann" },
 };
 
-test("a run that says it already is not written again", () => {
+test("a run that already records the action is not rewritten", () => {
   expect(stamp({ metadata }, stop("ann"))).toBeUndefined();
 });
 
 test.each([
   ["bob", "bob"],
   [undefined, null],
-])("the action of %s replaces the actor before", (creator, actor) => {
+])("the action of %s replaces the previous actor", (creator, actor) => {
   expect(stamp({ metadata }, stop(creator))).toMatchObject({
     metadata: { uid: "u", labels: { [labels.actor]: actor }, annotations: { [annotations.actor]: actor } },
   });

@@ -29,18 +29,18 @@ export interface Pass {
   readonly isSuspended: boolean;
   readonly isAboutToEnd: boolean;
   readonly now: number;
-  /** All jobs as far as the pass has come. */
+  /** All jobs, with the changes that the pass has made so far. */
   readonly jobs: Record<string, JobStatus>;
   readonly budget: Budget;
   readonly add: (effect: EffectOfJob) => void;
-  /** Jobs at work: instances of a matrix each by itself. */
+  /** The number of running jobs. Each matrix instance counts separately. */
   running: number;
   readonly limit: number;
 }
 
 /**
- * The jobs after this pass; the same object when none has moved. Jobs are taken in an order in which every job comes after those it
- * needs, so that whatever became possible happens in this pass.
+ * Returns the jobs after this pass, or the same object if none has changed. Jobs are processed in dependency order, so
+ * everything that becomes possible happens in this pass.
  */
 export function* advanceJobs(
   over: Pick<Pass, "seen" | "plan" | "memberships" | "ending" | "now" | "add">,
@@ -50,7 +50,7 @@ export function* advanceJobs(
   const { seen, plan } = over;
   const pass: Pass = {
     ...over,
-    // One that ends does not wait: shutdown beats suspension, also that of a run above.
+    // A stopping run does not wait. Shutdown overrides suspension, including the suspension of an ancestor.
     isSuspended: status.phase !== "Stopping" && (status.phase === "Suspended" || seen.heldBy !== undefined),
     isAboutToEnd: observeEnding(seen, status, over.now) !== undefined,
     jobs: { ...before },
@@ -69,23 +69,26 @@ export function* advanceJobs(
   return changed ? pass.jobs : before;
 }
 
-/** Whether it failed by itself, where that counts: not where a Retry that means others of its matrix has kept it. */
+/**
+ * Whether the job failed on its own. A failed instance does not count if it was kept by a Retry of other instances in its
+ * matrix.
+ */
 const isFailure = ({ seen }: Pass, job: JobStatus): boolean =>
   job.phase === "Failed" && isBad(job) && (job.opened?.runAttempt ?? 1) === (seen.run.status?.attempt ?? 1);
 
-/** Whether a job has a place under `spec.parallelism`. */
+/** Whether a job occupies a slot under `spec.parallelism`. */
 const isAtWork = ({ phase, instances }: JobStatus): boolean =>
   instances === undefined && (phase === "Running" || phase === "Suspended" || phase === "Stopping");
 
 interface InstanceOf {
   readonly instance?: Instance;
-  /** What ends it, if not the end of the run. */
+  /** The reason why the job must end, other than the end of the run. */
   readonly ending?: Ending | undefined;
-  /** Whether as many instances are at work as may be. */
+  /** Whether the maximum number of instances is running. */
   readonly isFull?: boolean;
 }
 
-/** Moves a job without a matrix, or an instance of one; says whether it has moved. */
+/** Advances a job without a matrix, or a matrix instance. Returns whether it changed. */
 function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
   const { id } = job;
   const old = memberOf(pass.jobs, id) ?? newJob();
@@ -116,7 +119,10 @@ function advanceOne(pass: Pass, job: JobPlan, of: InstanceOf = {}): boolean {
   return true;
 }
 
-/** A job that waits for a place, or for its next attempt, is ended once it is at work: before that it would count as skipped. */
+/**
+ * A job that is waiting for a slot or for its next attempt is ended only once it is running. Ending it earlier would count as
+ * skipping it.
+ */
 function supersededAt(membership: ConcurrencyStatus | undefined, job: JobStatus): Ending | undefined {
   const message = whySuperseded(membership);
   return message !== undefined && isAtWork(job) ? { reason: "Superseded", message } : undefined;
@@ -134,7 +140,7 @@ const contextOf = ({ seen, plan, jobs, ending, isSuspended, now }: Pass, job: Jo
   now,
 });
 
-/** Moves a job with a matrix and its instances. */
+/** Advances a matrix job and its instances. */
 function* advanceMatrix(pass: Pass, job: JobPlan, strategy: StrategyPlan): Work<boolean> {
   const moved = advanceGroup(pass, job, strategy);
   const { instances = 0, phase } = memberOf(pass.jobs, job.id) ?? newJob();
@@ -153,7 +159,7 @@ function advanceGroup(pass: Pass, job: JobPlan, strategy: StrategyPlan): boolean
     observe: (snapshot) => {
       const status = jobMatrixStatus(snapshot);
       const instances = instancesIn(pass.jobs, job.id, status.instances ?? 0);
-      // Its instances are listed with it: in the pass that knows their number they are not there yet.
+      // The instances do not exist yet in the pass that determines their number, so list them along with the job.
       if (status.phase === "Running" && instances.length === 0) return undefined;
       return observeMatrix(context, strategy, status, instances, {
         ending: endingOf(pass.ending, context, status),
@@ -171,7 +177,7 @@ function advanceGroup(pass: Pass, job: JobPlan, strategy: StrategyPlan): boolean
   return true;
 }
 
-/** The instances of a matrix that are listed, with their ids. */
+/** Returns the listed instances of a matrix, with their IDs. */
 function instancesIn(jobs: Readonly<Record<string, JobStatus>>, id: string, count: number): [string, JobStatus][] {
   const keys = Array.from({ length: count }, (_, index) => instanceKey(id, index));
   return keys.flatMap((key) => {
@@ -184,7 +190,7 @@ function* advanceInstances(pass: Pass, job: JobPlan, strategy: StrategyPlan, tot
   const { maxParallel = total, failFast } = strategy;
   let isMoved = false;
   const before = instancesIn(pass.jobs, job.id, total);
-  // One that waits in its concurrency group counts, or instances would take each other's place there.
+  // An instance that is waiting in its concurrency group counts. Otherwise instances would displace each other in the group.
   const counts = (id: string, status: JobStatus) =>
     Number(isAtWork(status) || (pass.memberships.of(id) !== undefined && !hasEnded(status.phase)));
   let running = before.filter((instance) => counts(...instance)).length;

@@ -47,7 +47,7 @@ function advanceChain(chain: Chain, begin: StepListContext): AdvancedSteps {
   return { steps: stepList.steps === begin.steps ? undefined : [...stepList.steps], artifacts, effects };
 }
 
-/** The place with other steps; what was computed of the ones before is forgotten. */
+/** Returns the context with updated steps, and discards the values computed from the previous steps. */
 function movedOn({ context, job }: Chain, stepList: StepListContext, steps: readonly StepStatus[]): StepListContext {
   return stepList.parent === undefined ? jobStepList(context, { ...job, steps: [...steps] }) : { ...stepList, steps };
 }

@@ -43,7 +43,7 @@ function artifact(name: string, run = "r"): ArtifactRef {
   };
 }
 
-/** A cluster with nothing but one WorkflowRun and its children, in which effects happen at once. */
+/** A cluster that contains only one WorkflowRun and its children, and in which effects happen immediately. */
 class World {
   now = start;
   run: WorkflowRun;
@@ -88,7 +88,7 @@ class World {
     };
   }
 
-  /** One pass; returns the effects. */
+  /** Runs one pass and returns its effects. */
   pass(): readonly Effect[] {
     const seen = this.seen();
     const { status, changed, effects } = advance(seen, this.now);
@@ -150,7 +150,7 @@ class World {
     into.set(name, { kind: "ours", object: { ...object, metadata: { ...object.metadata, uid: name } } });
   }
 
-  /** The child Run of a step, by the name that the status has. */
+  /** Returns a step's child Run, looked up by the name in the status. */
   child(path: string): Run {
     const [jobId = "", name] = path.split("/");
     const runName = this.run.status?.jobs?.[jobId]?.steps?.find((each) => each.name === name)?.runName ?? "";
@@ -165,7 +165,7 @@ class World {
     this.runs.set(runName, { kind: "ours", object: edit(found.object) });
   }
 
-  /** Lets the child Run of a step reach a status, then makes a pass. */
+  /** Sets the status of a step's child Run, and then runs a pass. */
   becomes(path: string, status: RunStatus): readonly Effect[] {
     this.change(this.child(path).metadata.name, (run) => ({ ...run, status }));
     return this.pass();
@@ -207,7 +207,7 @@ const demo = () =>
 const bound: PersistentWorkspaceStatus = { phase: "Bound", boundPod: "p", boundPodUID: "u" };
 const lost: PersistentWorkspaceStatus = { ...bound, phase: "Lost" };
 
-test("a workflow with two jobs runs to its end in one write a step", () => {
+test("a workflow with two jobs completes with one write per step", () => {
   const world = demo();
   world.pass();
   expect(world.phases()).toBe("Running, build Running(Running Waiting Waiting), deploy Waiting");
@@ -226,7 +226,7 @@ test("a workflow with two jobs runs to its end in one write a step", () => {
   expect(world.writes).toBe(5);
 });
 
-test("all steps of a job name one workspace, another job names its own, and neither has a TTL while it runs", () => {
+test("a job's steps share one workspace, each job has its own, and neither has a TTL while running", () => {
   const world = demo();
   world.pass();
   const first = world.child("build/checkout").spec.workspace?.name;
@@ -241,7 +241,7 @@ test("all steps of a job name one workspace, another job names its own, and neit
   ]);
 });
 
-test("a workspace gets its TTL when its job is over, not before", () => {
+test("a workspace gets its TTL when its job ends, not before", () => {
   const world = demo();
   world.pass();
   const unneeded = () => followUps(world.seen(), world.run.status ?? { phase: "Pending" }).unneeded.length;
@@ -250,7 +250,7 @@ test("a workspace gets its TTL when its job is over, not before", () => {
   expect(unneeded()).toBe(1);
 });
 
-test("another attempt has a workspace of its own; the one before gets its TTL", () => {
+test("a new attempt gets a separate workspace, and the previous workspace gets its TTL", () => {
   const world = new World({ a: job([step("one")], { retry: { attempts: 2 } }) });
   world.pass();
   const first = world.child("a/one").spec.workspace?.name;
@@ -263,7 +263,7 @@ test("another attempt has a workspace of its own; the one before gets its TTL", 
   expect(world.child("a/one").spec.workspace?.name).not.toBe(first);
 });
 
-test("an artifact that was not produced fails the job at once and lists what there is", () => {
+test("a missing artifact fails the job immediately, and the message lists the available artifacts", () => {
   const world = demo();
   world.pass();
   world.succeeds("build/checkout");
@@ -275,7 +275,7 @@ test("an artifact that was not produced fails the job at once and lists what the
   expect(world.run.status).toMatchObject({ phase: "Failed", reason: "ArtifactMissing" });
 });
 
-test("the latest step that wrote an artifact wins its name", () => {
+test("if several steps write an artifact with the same name, the last one wins", () => {
   const world = new World({ build: job([step("a"), step("b")]) });
   world.pass();
   world.succeeds("build/a", { artifactRefs: [artifact("x", "first")] });
@@ -283,7 +283,7 @@ test("the latest step that wrote an artifact wins its name", () => {
   expect(world.run.status?.jobs?.build?.artifacts?.x?.location.filesystem?.path).toBe("runs/second/artifacts/x");
 });
 
-test("Runtimes without a store in common fail the consumer before its Run exists", () => {
+test("Runtimes without a shared store fail the consumer before its Run is created", () => {
   const world = new World({
     build: job([step("a")]),
     deploy: job([step("b", "true", { artifacts: [{ from: "jobs.build.artifacts.x", path: "x" }] })], {
@@ -297,7 +297,7 @@ test("Runtimes without a store in common fail the consumer before its Run exists
   expect(world.run.status?.jobs?.deploy).toMatchObject({ phase: "Failed", reason: "ArtifactStoreMismatch" });
 });
 
-test("a failed step ends its job, skips what needs it, and lets independent jobs go on", () => {
+test("a failed step ends its job and skips its dependents, while independent jobs continue", () => {
   const world = new World({
     a: job([step("one"), step("two")]),
     b: job([step("one")], { needs: ["a"] }),
@@ -313,7 +313,7 @@ test("a failed step ends its job, skips what needs it, and lets independent jobs
   expect(world.run.status?.jobs?.a?.steps?.[0]).toMatchObject({ reason: "ExitNonZero", exitCode: 7 });
 });
 
-test("a job is decided when all that it needs is over, so that what cleans up behind it comes last", () => {
+test("a job is evaluated only after all of its dependencies have ended, so cleanup jobs run last", () => {
   const world = new World({
     unit: job([step("one")]),
     e2e: job([step("one")]),
@@ -348,7 +348,7 @@ test("continue-on-error covers an expression that has no value", () => {
   expect(world.run.status?.phase).toBe("Succeeded");
 });
 
-test("an output of a step that was skipped or failed, and may never have come to writing it, is the empty text", () => {
+test("an output that a skipped or failed step may never have written is an empty string", () => {
   const world = new World({
     a: job([step("one", "true", { if: "false" }), step("two", "false", { "continue-on-error": true })], {
       outputs: { tag: "<${{ steps.one.outputs.tag }}>", id: "${{ steps.two.outputs.id }}" },
@@ -361,7 +361,7 @@ test("an output of a step that was skipped or failed, and may never have come to
   expect(world.child("b/show").spec.env?.map(({ value }) => value)).toEqual(["<>"]);
 });
 
-test("a job that comes last can tell why the run did not succeed", () => {
+test("a final job can see why the run did not succeed", () => {
   const world = new World({
     a: job([step("one")]),
     b: job([step("one")]),
@@ -376,7 +376,7 @@ test("a job that comes last can tell why the run did not succeed", () => {
   ]);
 });
 
-test("the name of an artifact may follow from the matrix", () => {
+test("an artifact's name may depend on the matrix", () => {
   const store = { strategy: { matrix: { os: ["linux", "mac"] } } };
   const world = new World({
     build: job([step("one")], store),
@@ -395,7 +395,7 @@ test("the name of an artifact may follow from the matrix", () => {
   expect(taken).toEqual(["app-linux", "app-mac"]);
 });
 
-test("a value that only some combinations of a matrix have is the empty text", () => {
+test("a value that only some matrix combinations have is otherwise an empty string", () => {
   const matrix = { os: ["a", "b"], include: [{ os: "a", flags: "-x", deep: { one: 1 } }] };
   const world = new World({
     t: job([step("one", 'echo "<${{ matrix.flags }}>" "<${{ matrix.deep.one }}>"')], { strategy: { matrix } }),
@@ -408,7 +408,7 @@ test("a value that only some combinations of a matrix have is the empty text", (
   ]);
 });
 
-test("values of earlier steps and jobs reach a script as environment, never as text", () => {
+test("values from earlier steps and jobs reach a script as environment variables, never as text", () => {
   const world = new World({
     a: job([step("one"), step("two", 'echo "${{ steps.one.outputs.tag }}"')], {
       outputs: { tag: "${{ steps.one.outputs.tag }}" },
@@ -425,7 +425,7 @@ test("values of earlier steps and jobs reach a script as environment, never as t
   expect(world.child("b/show").spec.env?.map(({ value }) => value)).toEqual([evil]);
 });
 
-test("an output that is missing at run time fails the step that needs it, by name", () => {
+test("a missing output fails the step that needs it, and the message names the output", () => {
   const world = new World({ a: job([step("one"), step("two", "echo ${{ steps.one.outputs.tag }}")]) });
   world.pass();
   world.succeeds("a/one");
@@ -453,7 +453,7 @@ test("a pass that finds nothing new writes nothing and does nothing", () => {
   expect(world.writes).toBe(writes);
 });
 
-test("a child Run that was seen and is deleted is a failed step, not a hang", () => {
+test("deleting an observed child Run fails its step instead of hanging", () => {
   const world = new World({ a: job([step("one")]) });
   world.pass();
   const run = world.child("a/one");
@@ -487,7 +487,7 @@ const waits: Record<string, { readonly status: Partial<RunStatus>; readonly says
 };
 
 test.each(Object.entries(waits))(
-  "a step that waits for %s says so, and names neither Pod nor workspace",
+  "a step that waits for %s reports that, and names neither Pod nor workspace",
   (_, { status, says }) => {
     const world = new World({ a: job([step("one")]) });
     world.pass();
@@ -500,7 +500,7 @@ test.each(Object.entries(waits))(
   },
 );
 
-test("a step whose Run found its workspace gone says so, and names neither Pod nor workspace", () => {
+test("a step whose Run lost its workspace reports that, and names neither Pod nor workspace", () => {
   const world = new World({ a: job([step("one")]) });
   world.pass();
   const message = "workspace w is not bound to this Pod; its files are gone";
@@ -523,19 +523,22 @@ const losses: Record<string, Partial<RunStatus> & { phase: "Pending" | "Failed" 
   "was evicted": { phase: "Failed", reason: "PodEvicted", message: "Pod p has ended: low on memory", assignedPod: "p" },
 };
 
-test.each(Object.entries(losses))("a job whose Pod %s says that, and names neither Pod nor workspace", (_, status) => {
-  const world = new World({ a: job([step("one"), step("two")]) });
-  world.pass();
-  world.workspaceBecomes("a", bound);
-  const workspace = world.child("a/one").spec.workspace?.name ?? "";
-  world.becomes("a/one", { attempt: 1, ...status, message: String(status.message).replace("W", workspace) });
-  const told = JSON.stringify(world.run.status);
-  expect(world.run.status?.jobs?.a?.steps?.[0]?.message).toMatch(/^the job's Pod (was|is|has)/);
-  expect(told).not.toMatch(/Pod p\b/);
-  expect(told).not.toContain(workspace);
-});
+test.each(Object.entries(losses))(
+  "a job whose Pod %s reports that, and names neither Pod nor workspace",
+  (_, status) => {
+    const world = new World({ a: job([step("one"), step("two")]) });
+    world.pass();
+    world.workspaceBecomes("a", bound);
+    const workspace = world.child("a/one").spec.workspace?.name ?? "";
+    world.becomes("a/one", { attempt: 1, ...status, message: String(status.message).replace("W", workspace) });
+    const told = JSON.stringify(world.run.status);
+    expect(world.run.status?.jobs?.a?.steps?.[0]?.message).toMatch(/^the job's Pod (was|is|has)/);
+    expect(told).not.toMatch(/Pod p\b/);
+    expect(told).not.toContain(workspace);
+  },
+);
 
-test("no Run of a job begins when one of its later steps takes an artifact that is not there", () => {
+test("no Run of a job starts if a later step needs a missing artifact", () => {
   const world = new World({
     build: job([step("a")]),
     deploy: job([step("first"), step("then", "true", { artifacts: [{ from: "jobs.build.artifacts.x", path: "x" }] })], {
@@ -551,7 +554,7 @@ test("no Run of a job begins when one of its later steps takes an artifact that 
   expect([...world.runs.keys()].filter((name) => name.includes("-deploy-"))).toEqual([]);
 });
 
-test("a Run of another owner under the name is never adopted: the next name is tried", () => {
+test("a Run with the same name and another owner is never adopted, and the next name is tried", () => {
   const world = new World({ a: job([step("one")]) });
   world.crashBeforeEffects = true;
   world.pass();
@@ -566,7 +569,7 @@ test("a Run of another owner under the name is never adopted: the next name is t
   expect(world.run.status?.phase).toBe("Succeeded");
 });
 
-test("a workspace of another owner under the name is never adopted either", () => {
+test("a workspace with the same name and another owner is never adopted either", () => {
   const world = new World({ a: job([step("one")]) });
   world.crashBeforeEffects = true;
   world.pass();
@@ -580,25 +583,22 @@ test("a workspace of another owner under the name is never adopted either", () =
   expect(world.child("a/one").spec.workspace?.name).not.toBe(name);
 });
 
-test.each(["absent", "foreign"] as const)(
-  "a workspace that a step has used and is %s now ends the job as lost",
-  (kind) => {
-    const world = new World({ a: job([step("one"), step("two")]) });
-    world.pass();
-    world.becomes("a/one", { phase: "Running", attempt: 1 });
-    const [name = ""] = world.workspaces.keys();
-    world.workspaces.set(name, { kind });
-    world.pass();
-    expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Running" });
-    expect(world.run.status?.jobs?.a?.collision).toBeUndefined();
-    expect(world.created.filter((each) => each === name)).toHaveLength(1);
-    world.succeeds("a/one");
-    world.pass();
-    expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
-  },
-);
+test.each(["absent", "foreign"] as const)("a used workspace that is now %s ends the job as lost", (kind) => {
+  const world = new World({ a: job([step("one"), step("two")]) });
+  world.pass();
+  world.becomes("a/one", { phase: "Running", attempt: 1 });
+  const [name = ""] = world.workspaces.keys();
+  world.workspaces.set(name, { kind });
+  world.pass();
+  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Running" });
+  expect(world.run.status?.jobs?.a?.collision).toBeUndefined();
+  expect(world.created.filter((each) => each === name)).toHaveLength(1);
+  world.succeeds("a/one");
+  world.pass();
+  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+});
 
-test("artifacts beyond what a job may have fail the step that left them, and say how many there are", () => {
+test("exceeding a job's artifact limit fails the step that produced them, and reports the count", () => {
   const world = new World({ a: job([step("one"), step("two"), step("three"), step("four")]) });
   world.pass();
   const refs = (from: number) => Array.from({ length: 32 }, (_, n) => artifact(`f${from + n}`));
@@ -613,7 +613,7 @@ test("artifacts beyond what a job may have fail the step that left them, and say
   expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "StepFailed" });
 });
 
-test("a child that the API server refuses fails its step with the answer", () => {
+test("a child that the API server rejects fails its step with the server's response", () => {
   const world = new World({ a: job([step("one")]) });
   world.crashBeforeEffects = true;
   world.pass();
@@ -662,7 +662,7 @@ test.each(Object.entries(gone))(
 );
 
 test.each(Object.entries({ ...gone, "was deleted": { kind: "absent" } as const }))(
-  "a later step does not wait for ever for a workspace that %s",
+  "a later step does not wait forever for a workspace that %s",
   (_, what) => {
     const world = new World({ a: job([step("one"), step("two")]) });
     world.pass();
@@ -703,7 +703,7 @@ test("a workspace lost between two steps fails the job", () => {
   expect(world.run.status).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
-test("a workspace lost while a later step waits for a place fails the job and ends its Run", () => {
+test("losing the workspace while a later step waits for capacity fails the job and ends its Run", () => {
   const world = new World({ a: job([step("one"), step("two")]) });
   world.pass();
   world.succeeds("a/one");
@@ -714,7 +714,7 @@ test("a workspace lost while a later step waits for a place fails the job and en
   expect(abandoned.map(({ metadata }) => metadata.name)).toEqual([waiting]);
 });
 
-test("a gate whose message has no value fails instead of asking", () => {
+test("a gate whose message cannot be evaluated fails instead of prompting", () => {
   const ask = { name: "ask", suspend: { message: "is ${{ steps.one.outputs.tag }} good?" } };
   const world = new World({ a: job([step("one"), ask]) });
   world.pass();
@@ -726,7 +726,7 @@ test("a gate whose message has no value fails instead of asking", () => {
   });
 });
 
-test("a workspace lost while the job waits at a gate fails the job, and nobody is asked any more", () => {
+test("losing the workspace at a gate fails the job and closes the gate", () => {
   const world = new World({ a: job([step("one"), { name: "ask", suspend: {} }, step("two")]) });
   world.pass();
   world.succeeds("a/one");
@@ -741,7 +741,7 @@ test("a workspace lost while the job waits at a gate fails the job, and nobody i
 test.each([
   ["nothing has written files", [{ name: "ask", suspend: {} }, step("two")]],
   ["nothing needs them", [step("one"), { name: "ask", suspend: {} }]],
-])("a gate waits on when the files of the job are lost and %s", (_, steps) => {
+])("a gate keeps waiting when the job's files are lost and %s", (_, steps) => {
   const world = new World({ a: { "runs-on": "bash", steps } });
   world.pass();
   if (steps[0]?.name === "one") world.succeeds("a/one");
@@ -758,7 +758,7 @@ test("the last step may finish although its workspace is lost", () => {
   expect(world.run.status?.phase).toBe("Succeeded");
 });
 
-test("a job that waits for a place for its files shows as a condition without binding details", () => {
+test("a job that is waiting for its workspace appears as a condition without binding details", () => {
   const world = new World({ a: job([step("one")]) });
   world.pass();
   world.workspaceBecomes("a", {
@@ -774,7 +774,7 @@ test("a job that waits for a place for its files shows as a condition without bi
   expect(JSON.stringify(world.run.status)).not.toMatch(/boundPod|workspace\/persistent/);
 });
 
-test("no more jobs run at a time than parallelism allows, and a place that is free is taken in the same pass", () => {
+test("parallelism limits the running jobs, and a freed slot is reused in the same pass", () => {
   const world = new World({ a: job([step("one")]), b: job([step("one")]), c: job([step("one")]) }, { parallelism: 2 });
   world.pass();
   expect(world.phases()).toBe("Running, a Running(Running), b Running(Running), c Queued(Waiting)");
@@ -782,7 +782,7 @@ test("no more jobs run at a time than parallelism allows, and a place that is fr
   expect(world.phases()).toBe("Running, a Succeeded(Succeeded), b Running(Running), c Running(Running)");
 });
 
-test("a run that is out of time stops what is at work, skips the rest, and ends when nothing runs any more", () => {
+test("a timed-out run stops running jobs, skips the rest, and ends when nothing is running", () => {
   const world = new World(
     { a: job([step("one"), step("two")]), b: job([step("x")], { needs: ["a"] }) },
     { timeout: "10s" },
@@ -797,7 +797,7 @@ test("a run that is out of time stops what is at work, skips the rest, and ends 
   expect(world.run.status).toMatchObject({ reason: "TimedOut" });
 });
 
-test("outputs that would burst the status fail the step", () => {
+test("outputs that would overflow the status fail the step", () => {
   const jobs = Object.fromEntries(Array.from({ length: 20 }, (_, n) => [`j${n}`, job([step("s")])]));
   const world = new World(jobs);
   world.pass();
@@ -808,7 +808,7 @@ test("outputs that would burst the status fail the step", () => {
   expect(world.run.status?.jobs?.j0?.phase).toBe("Succeeded");
 });
 
-test("outputs of a Run that failed and do not fit are left out: its failure stays the reason, and the message tells", () => {
+test("oversized outputs of a failed Run are omitted and mentioned, and its failure stays the reason", () => {
   const jobs = Object.fromEntries(Array.from({ length: 20 }, (_, n) => [`j${n}`, job([step("s")])]));
   const world = new World(jobs);
   world.pass();
@@ -825,7 +825,7 @@ test("outputs of a Run that failed and do not fit are left out: its failure stay
   );
 });
 
-test("what hundreds of steps say of their failures does not burst the status", () => {
+test("the failure messages of hundreds of steps do not overflow the status", () => {
   const steps = Array.from({ length: 8 }, (_, n) => step(`s${n}`, "false", { "continue-on-error": true }));
   const world = new World(Object.fromEntries(Array.from({ length: 40 }, (_, n) => [`j${n}`, job(steps)])));
   world.pass();
@@ -855,7 +855,7 @@ test("outputs are measured in bytes, as the API server stores them", () => {
   expect(world.run.status?.jobs?.j19?.steps?.[0]).toMatchObject({ phase: "Failed", reason: "OutputsTooLarge" });
 });
 
-test("why a run is stopped stands in its status as a whole once, however many steps it has", () => {
+test("the full stop message appears in the status only once, however many steps there are", () => {
   const steps = Array.from({ length: 40 }, (_, n) => step(`s${n}`));
   const world = new World(Object.fromEntries(Array.from({ length: 25 }, (_, n) => [`j${n}`, job(steps)])));
   world.pass();
@@ -874,17 +874,17 @@ test("why a run is stopped stands in its status as a whole once, however many st
   expect(bytesOf(world.run.status)).toBeLessThan(650 * 1024);
 });
 
-/** Jobs of one small step, whose own outputs are as large as outputs can be. */
+/** Jobs with one small step, whose own outputs have the maximum size. */
 const manifold = (more: Partial<JobSpec> = {}) => {
   const outputs = Object.fromEntries(Array.from({ length: 63 }, (_, n) => [`o${n}`, "${{ steps.s.outputs.k }}"]));
   return Object.fromEntries(Array.from({ length: 20 }, (_, n) => [`j${n}`, job([step("s")], { outputs, ...more })]));
 };
 
-test("outputs of jobs that would burst the status fail the job", () => {
+test("job outputs that would overflow the status fail the job", () => {
   const world = new World(manifold());
   world.pass();
   for (let n = 0; n < 20; n++) world.succeeds(`j${n}/s`, { outputs: { k: "x".repeat(1000) } });
-  // Reasons and messages have no room of their own.
+  // No space is reserved for reasons and messages.
   expect(JSON.stringify(world.run.status).length).toBeLessThan(780 * 1024);
   expect(world.run.status?.jobs?.j0?.phase).toBe("Succeeded");
   const told = Object.values(world.run.status?.jobs ?? {}).find(({ reason }) => reason === "OutputsTooLarge");
@@ -894,12 +894,12 @@ test("outputs of jobs that would burst the status fail the job", () => {
   });
 });
 
-test("outputs of a job that failed and do not fit are left out", () => {
+test("oversized outputs of a failed job are omitted", () => {
   const world = new World(manifold());
   world.pass();
   for (let n = 0; n < 20; n++)
     world.becomes(`j${n}/s`, { phase: "Failed", reason: "ExitNonZero", exitCode: 1, outputs: { k: "x".repeat(1000) } });
-  // Reasons and messages have no room of their own.
+  // No space is reserved for reasons and messages.
   expect(JSON.stringify(world.run.status).length).toBeLessThan(780 * 1024);
   expect(world.run.status?.jobs?.j0?.outputs?.o0).toHaveLength(1000);
   expect(world.run.status?.jobs?.j19).toMatchObject({ phase: "Failed", reason: "StepFailed" });
@@ -926,7 +926,7 @@ test("a job that must end does not wait for a Run that cannot be created", () =>
   expect(world.phases()).toBe("Failed, a Cancelled(Cancelled Skipped)");
 });
 
-test("a step whose Run was ordered and never created does not wait for a Runtime that took the files along", () => {
+test("a step whose Run was never created does not wait for a Runtime that was deleted with the files", () => {
   const world = new World({ a: job([step("one"), step("two")]) });
   world.pass();
   world.crashBeforeEffects = true;
@@ -937,7 +937,7 @@ test("a step whose Run was ordered and never created does not wait for a Runtime
 });
 
 test.each(["while it waits", "after it", "before the next Run is created"])(
-  "a gate leaves no files: a workspace that is lost %s is replaced for the first script",
+  "a gate leaves no files, so a workspace that is lost %s is replaced for the first script",
   (when) => {
     const world = new World({ a: job([{ name: "ask", suspend: { duration: "1h" } }, step("one")]) });
     world.pass();

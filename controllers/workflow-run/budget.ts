@@ -10,13 +10,13 @@ import { stepKind } from "#workflows/steps/kinds.ts";
  */
 export const maxStatusBytes = 768 * 1024;
 
-/** What a step comes to in the status once it has ended, without its outputs: name, Run, times, a short message. */
+/** The size of a finished step in the status, without its outputs. It covers the name, the Run, the times and a short message. */
 export const stepBytes = 256;
 
 /** The number of message characters that the budget reserves in advance. */
 export const shortMessage = 128;
 
-/** What a job, or an instance of a matrix, comes to besides its steps. */
+/** The size of a job or matrix instance in the status, without its steps. */
 export const jobBytes = 256;
 
 /** The failure for outputs that no longer fit into the status. */
@@ -30,7 +30,7 @@ export function stepCount(job: JobPlan): number {
   return stepsOf(job).reduce((sum, { work }) => sum + 1 + stepKind(work).steps(work).length, 0);
 }
 
-/** What something comes to in a status, as the API server stores it: JSON in UTF-8. */
+/** Returns the size of a value in a status, as the API server stores it (UTF-8 JSON). */
 export const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value) ?? "");
 
 /**
@@ -41,12 +41,12 @@ export class Budget {
   readonly #status: WorkflowRunStatus | undefined;
   #left: number | undefined;
 
-  /** @param status as it is stored */
+  /** @param status the stored status */
   constructor(status: WorkflowRunStatus | undefined) {
     this.#status = status;
   }
 
-  /** Takes so many bytes, if they are there. */
+  /** Reserves the given number of bytes, if they are available. */
   take(bytes: number): boolean {
     this.#left ??= maxStatusBytes - bytesOf(this.#status ?? {}) - stepBytes * openSteps(this.#status);
     if (bytes > this.#left) return false;
@@ -54,14 +54,14 @@ export class Budget {
     return true;
   }
 
-  /** A message whole where there is room for it, else its beginning. */
+  /** Returns the whole message if it fits, and otherwise its beginning. */
   fit(message: string): string {
     const whole = clip(message);
     const more = bytesOf(whole) - shortMessage;
     return more <= 0 || this.take(more) ? whole : clip(whole, shortMessage);
   }
 
-  /** Takes the room of outputs, if it is there. */
+  /** Reserves space for outputs, if it is available. */
   takeOutputs(outputs: Readonly<Record<string, string>> = {}): boolean {
     return Object.keys(outputs).length === 0 || this.take(bytesOf(outputs));
   }

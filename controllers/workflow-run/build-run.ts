@@ -6,11 +6,11 @@ import { runtimeLanguage } from "#workflows/script/language.ts";
 import { headOf, type JobContext, runtimeNameOf, workspaceNameOf } from "./job-context.ts";
 import { ownValues, type StepListContext, stepEnv } from "./steps/context.ts";
 
-/** The first step of an Action that runs gets the artifacts for all of them: files stay in the workspace. */
+/** The first step of an Action that runs gets the artifacts for all of its steps, because files stay in the workspace. */
 const isFirstToRun = ({ parent, steps }: StepListContext, step: StepPlan) =>
   parent === undefined || steps.slice(0, step.index).every(({ runName }) => runName === undefined);
 
-/** Name of the child Run of a step. */
+/** Returns the name of a step's child Run. */
 export function runNameOf(
   { seen, job }: JobContext,
   status: JobStatus,
@@ -28,7 +28,7 @@ export function runNameOf(
   });
 }
 
-/** The child Run of a step, built from the statuses of this pass. */
+/** Builds a step's child Run from the statuses of this pass. */
 export function buildRun(
   context: JobContext,
   status: JobStatus,

@@ -47,7 +47,7 @@ async function child(): Promise<Run | undefined> {
 const isCreation = ({ verb, resource }: FaultRequest, of: { plural: string }) =>
   verb === "create" && resource.startsWith(`${of.plural}.`);
 
-test("a Run whose name somebody else takes while it is created again gets the next name", async () => {
+test("a Run gets the next name if another client takes its name while it is being recreated", async () => {
   await start();
   await plane.until(async () => (await child()) !== undefined);
   const name = (await step())?.runName ?? "";
@@ -61,7 +61,7 @@ test("a Run whose name somebody else takes while it is created again gets the ne
   expect((await plane.find(runs, name))?.metadata.ownerReferences).toBeUndefined();
 });
 
-test("no Run is created in a workspace that belongs to somebody else, however late it is found out", async () => {
+test("no Run is created in another owner's workspace, however late that is discovered", async () => {
   const named: unknown[] = [];
   plane.api.faults.onRequest = (request) => {
     if (isCreation(request, runs)) named.push((request.body as Run).spec.workspace?.name);
@@ -81,7 +81,7 @@ test("no Run is created in a workspace that belongs to somebody else, however la
   expect(named).not.toContain(taken);
 });
 
-test("a Run of a job is created only after its workspace is there, however long that takes", async () => {
+test("a job's Run is created only after its workspace exists, however long that takes", async () => {
   const made: string[] = [];
   let trouble = true;
   plane.api.faults.onRequest = (request) => {
@@ -102,37 +102,34 @@ test("a Run of a job is created only after its workspace is there, however long 
 test.each([
   ["a Run", runs],
   ["a workspace", persistentWorkspaces],
-])(
-  "%s for which a quota has no room waits for it, and people are told; one that is forbidden fails",
-  async (_, kind) => {
-    const answer = plane.api.handle.bind(plane.api);
-    let why = "forbidden: exceeded quota: small, requested: count/runs.kruntimes.io=1, used: 2, limited: 2";
-    plane.api.handle = (request) => {
-      const isRefused = why !== "" && request.method === "POST" && request.path.endsWith(`/${kind.plural}`);
-      return isRefused ? Promise.reject(new StatusError(failure(403, "Forbidden", why))) : answer(request);
-    };
-    await start();
-    await plane.elapse(600_000);
-    expect(await job()).toMatchObject({ phase: "Running", steps: [{ phase: "Running" }] });
-    expect(said.some((message) => message.includes("cannot be created yet: forbidden: exceeded quota"))).toBe(true);
-    expect(said.length).toBeLessThan(50);
-    why = "";
-    await plane.until(async () => (await child()) !== undefined, 120_000);
+])("%s that exceeds a quota waits and is reported, but a forbidden one fails", async (_, kind) => {
+  const answer = plane.api.handle.bind(plane.api);
+  let why = "forbidden: exceeded quota: small, requested: count/runs.kruntimes.io=1, used: 2, limited: 2";
+  plane.api.handle = (request) => {
+    const isRefused = why !== "" && request.method === "POST" && request.path.endsWith(`/${kind.plural}`);
+    return isRefused ? Promise.reject(new StatusError(failure(403, "Forbidden", why))) : answer(request);
+  };
+  await start();
+  await plane.elapse(600_000);
+  expect(await job()).toMatchObject({ phase: "Running", steps: [{ phase: "Running" }] });
+  expect(said.some((message) => message.includes("cannot be created yet: forbidden: exceeded quota"))).toBe(true);
+  expect(said.length).toBeLessThan(50);
+  why = "";
+  await plane.until(async () => (await child()) !== undefined, 120_000);
 
-    why = "forbidden: you may not";
-    await start("refused");
-    const refused = async () => JSON.stringify((await plane.find(workflowRuns, "refused"))?.status);
-    await plane.until(
-      async () => (await refused()).includes('"reason":"ChildRefused","message":"forbidden: you may not"'),
-      10_000,
-    );
-  },
-);
+  why = "forbidden: you may not";
+  await start("refused");
+  const refused = async () => JSON.stringify((await plane.find(workflowRuns, "refused"))?.status);
+  await plane.until(
+    async () => (await refused()).includes('"reason":"ChildRefused","message":"forbidden: you may not"'),
+    10_000,
+  );
+});
 
-test("a Run that is deleted before a blind watch has shown it is no hang: it is made again", async () => {
+test("a Run that is deleted before the watch delivers it is recreated instead of hanging", async () => {
   plane.api.faults.onWatchEvent = ({ resource }) => (resource.startsWith("runs.") ? { drop: true } : undefined);
   let losses = 1;
-  // Created, but the answer is lost: only a live read tells of it.
+  // The Run is created but the response is lost, so only a live read finds it.
   plane.api.faults.onRequest = (request) =>
     isCreation(request, runs) && losses-- > 0 ? { kind: "timeoutAfterCommit" } : undefined;
   await start();
@@ -145,7 +142,7 @@ test("a Run that is deleted before a blind watch has shown it is no hang: it is 
   expect((await child())?.metadata.uid).not.toBe(first?.metadata.uid);
 });
 
-test("a child that the API server cannot create holds up neither the jobs beside it nor a deadline", async () => {
+test("a child that the API server cannot create blocks neither other jobs nor a deadline", async () => {
   const steps = [{ name: "test", run: "true" }];
   const ids = Array.from({ length: 8 }, (_, index) => `job${index}`);
   plane.api.faults.onRequest = (request) =>
@@ -162,7 +159,7 @@ test("a child that the API server cannot create holds up neither the jobs beside
   expect(plane.clock.now() - begun).toBeLessThan(91_000);
 });
 
-/** A run whose job `call` is a Workflow of one job with two steps; resolves once the first of them has its Run. */
+/** Creates a run whose job `call` uses a Workflow with one job of two steps. Resolves when the first step has its Run. */
 async function callsWorkflow(): Promise<{
   innerSteps: () => Promise<(string | undefined)[]>;
   child: () => Promise<WorkflowRun>;
@@ -186,7 +183,7 @@ async function callsWorkflow(): Promise<{
   return { innerSteps, child: calledRun };
 }
 
-test("in a used Workflow nothing begins while the run above is suspended", async () => {
+test("nothing starts in a called Workflow while the parent run is suspended", async () => {
   const { innerSteps, child: called } = await callsWorkflow();
   const hold = (suspend: boolean) =>
     plane.client.of(workflowRuns).patch({ name: "outer", namespace }, { spec: { suspend } });
@@ -203,14 +200,14 @@ test("in a used Workflow nothing begins while the run above is suspended", async
   await plane.until(async () => (await innerSteps())[1] === "Running");
 });
 
-test("a used Workflow ends when the run above does, and is asked for nothing before", async () => {
+test("a called Workflow ends when the parent run does, and is not asked to end earlier", async () => {
   const { child: called } = await callsWorkflow();
   await plane.client.of(workflowRuns).patch({ name: "outer", namespace }, { spec: { shutdown: "Terminate" } });
   await plane.until(async () => (await called()).status?.phase === "Stopping");
   expect((await called()).status).toMatchObject({ reason: "Terminated", message: expect.stringContaining("outer") });
 });
 
-test("owners that go round in a circle are no endless walk", async () => {
+test("a cycle of owners does not cause an endless loop", async () => {
   const create = (name: string) =>
     plane.create(workflowRuns, {
       metadata: { name, namespace },

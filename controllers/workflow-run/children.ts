@@ -2,7 +2,7 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import { hasEnded } from "#api/workflow-phases.ts";
 import { workspaceNameOf } from "./job-context.ts";
 
-/** Names of the Runs that the stored status has and that are not over. */
+/** Returns the names of the unfinished Runs in the stored status. */
 export function namedRuns(run: WorkflowRun): string[] {
   const named = (steps: readonly Pick<StepStatus, "phase" | "runName" | "steps">[]): string[] =>
     steps.flatMap(({ phase, runName, steps: inner = [] }) =>
@@ -11,7 +11,7 @@ export function namedRuns(run: WorkflowRun): string[] {
   return jobsOf(run).flatMap(([, job]) => named(job.steps ?? []));
 }
 
-/** Names of the workspaces of jobs that may still need them, if only to clean up. */
+/** Returns the names of the workspaces that jobs may still need, even if only for cleanup. */
 export function namedWorkspaces(run: WorkflowRun): string[] {
   return jobsOf(run).flatMap(([id, job]) => {
     const needs = job.steps !== undefined && ["Queued", "Running", "Suspended", "Stopping"].includes(job.phase);
@@ -19,7 +19,7 @@ export function namedWorkspaces(run: WorkflowRun): string[] {
   });
 }
 
-/** Names of the WorkflowRuns of jobs that are not over. */
+/** Returns the names of the child WorkflowRuns of unfinished jobs. */
 export function namedChildren(run: WorkflowRun): string[] {
   return jobsOf(run).flatMap(([, { phase, workflowRunName }]) =>
     hasEnded(phase) || workflowRunName === undefined ? [] : [workflowRunName],

@@ -26,7 +26,10 @@ const jobStatus = async (id = "a", run = "ci") => (await world.status(run)).jobs
 const phases = async (id = "a", run = "ci") =>
   (await jobStatus(id, run))?.steps?.map(({ name, phase }) => `${name} ${phase}`);
 
-/** Lets the step that was asked to end do so, and every other one succeed; the names of those others, in their order. */
+/**
+ * Ends the step that was asked to terminate, and lets every other step succeed. Returns the names of those other steps, in
+ * order.
+ */
 async function finishAll(id = "a", run = "ci"): Promise<string[]> {
   const cleaned: string[] = [];
   for (let turn = 0; ; turn++) {
@@ -82,7 +85,7 @@ const endings: Record<string, Ending> = {
   },
 };
 
-test.each(Object.entries(endings))("of a job that must end because %s these steps clean up", async (_, ending) => {
+test.each(Object.entries(endings))("the cleanup steps run in a job that must end because %s", async (_, ending) => {
   const { spec, job, id = "a", end, cleans, is } = ending;
   await world.run("ci", { a: jobOf(all, job) }, spec);
   await end();
@@ -94,7 +97,7 @@ test.each(Object.entries(endings))("of a job that must end because %s these step
   expect(status?.steps?.[1]).toMatchObject({ phase: "Skipped", reason: status?.reason });
 });
 
-test("a step that cleans up and is at work goes on when its job is stopped, and ends with a Terminate", async () => {
+test("a running cleanup step continues when its job is stopped, and ends on Terminate", async () => {
   await world.run("ci", { a: jobOf([step("work"), when("clean", "always()"), when("last", "always()")]) });
   await world.finish("ci", "a", "work");
   await world.ask("ci", "Stop");
@@ -107,7 +110,7 @@ test("a step that cleans up and is at work goes on when its job is stopped, and 
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated" });
 });
 
-test("five minutes after it was asked to end a job cleans up no longer", async () => {
+test("cleanup ends five minutes after a job was asked to end", async () => {
   await world.run("ci", { a: jobOf([step("work"), when("clean", "always()"), when("last", "always()")]) });
   await world.ask("ci", "Stop");
   await world.finish("ci", "a", "work", "Cancelled");
@@ -120,7 +123,7 @@ test("five minutes after it was asked to end a job cleans up no longer", async (
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
-test("what has not begun has nothing to clean up, and a gate is not asked", async () => {
+test("a job that has not started has nothing to clean up, and a gate does not prompt", async () => {
   const gate: StepSpec = { name: "gate", if: "always()", suspend: {} };
   await world.run("ci", { a: jobOf([{ ...gate, if: "success()" }, gate, when("clean", "always()")].slice(1)) });
   await world.ask("ci", "Stop");
@@ -135,7 +138,7 @@ test("what has not begun has nothing to clean up, and a gate is not asked", asyn
   expect(await phases("a", "later")).toEqual(["work Cancelled", "gate Skipped"]);
 });
 
-test("nothing cleans up where the files are gone", async () => {
+test("no cleanup runs if the files are lost", async () => {
   await world.run("ci", { a: jobOf([step("work"), when("clean", "always()")]) });
   await world.ask("ci", "Stop");
   const [workspace] = (await world.plane.client.of(persistentWorkspaces).list({ namespace })).items;
@@ -150,7 +153,7 @@ test("nothing cleans up where the files are gone", async () => {
   expect(await phases()).toEqual(["work Cancelled", "clean Skipped"]);
 });
 
-test("a job that is out of time cleans up before its next attempt begins", async () => {
+test("a timed-out job cleans up before its next attempt starts", async () => {
   const steps = [step("work"), when("clean", "failure()")];
   await world.run("ci", { a: jobOf(steps, { timeout: "1m", retry: { attempts: 2, backoff: "1m" } }) });
   await world.plane.elapse(61_000);
@@ -164,7 +167,7 @@ test("a job that is out of time cleans up before its next attempt begins", async
   expect(next).not.toHaveProperty("stopTime");
 });
 
-test("a clean-up sees how the job ends", async () => {
+test("a cleanup step sees how the job is ending", async () => {
   const env = { STATUS: "${{ job.status }}", OUTCOME: "${{ steps.work.outcome }}" };
   await world.run("ci", { a: jobOf([step("work"), { ...when("clean", "always()"), env }]) });
   await world.ask("ci", "Stop");
@@ -177,7 +180,7 @@ test("a clean-up sees how the job ends", async () => {
   );
 });
 
-test("steps of an Action clean up, too, and an Action that cleans up runs as a whole", async () => {
+test("the steps of an Action also clean up, and a cleanup Action runs in full", async () => {
   await world.plane.create(actions, {
     metadata: { name: "locked", namespace },
     spec: { steps: [step("lock"), step("work"), when("unlock", "always()")] },
@@ -200,7 +203,7 @@ test("steps of an Action clean up, too, and an Action that cleans up runs as a w
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
-test("a job that only asks whether all went well is stopped like any other", async () => {
+test("a job whose condition only checks for success is stopped like any other", async () => {
   await world.run("ci", { a: jobOf([step("work")], { if: "success() && run.name != 'y'" }) });
   await world.ask("ci", "Stop");
   expect(await jobStatus()).toMatchObject({ phase: "Stopping", reason: "Stopped" });
@@ -219,7 +222,7 @@ const children: Record<
   },
 };
 
-test.each(Object.entries(children))("a run that is a job of another one %s", async (_, { end, cleans, reason }) => {
+test.each(Object.entries(children))("a child run of another run %s", async (_, { end, cleans, reason }) => {
   await world.plane.create(workflows, {
     metadata: { name: "inner", namespace },
     spec: {
@@ -256,7 +259,7 @@ test.each([
   },
 );
 
-test("nor does the timeout of the run, which lets no job begin either", async () => {
+test("a run timeout that is seen together with a finished step starts no further step or job", async () => {
   const jobs = { a: jobOf(all.slice(0, 2)), b: jobOf([step("work")]), c: jobOf([step("work")], { needs: ["b"] }) };
   await world.run("ci", jobs, { timeout: "1m" });
   await inOnePass(async () => {
@@ -266,7 +269,7 @@ test("nor does the timeout of the run, which lets no job begin either", async ()
   expect([await phases(), (await jobStatus("c"))?.phase]).toEqual([["work Succeeded", "more Skipped"], "Skipped"]);
 });
 
-test("nor does the timeout of an Action", async () => {
+test("an Action timeout that is seen together with a finished step starts no further step", async () => {
   await world.plane.create(actions, { metadata: { name: "two", namespace }, spec: { steps: all.slice(0, 2) } });
   await world.run("ci", { a: jobOf([{ name: "use", uses: "two", timeout: "1m" }]) });
   await inOnePass(async () => {
@@ -278,7 +281,7 @@ test("nor does the timeout of an Action", async () => {
   ]);
 });
 
-/** The controller can write nothing until all of it has happened. */
+/** Blocks the controller's writes until all of the changes have happened. */
 async function inOnePass(happen: () => Promise<void>): Promise<void> {
   const { faults } = world.plane.api;
   faults.onRequest = ({ resource, subresource }) =>
@@ -288,7 +291,7 @@ async function inOnePass(happen: () => Promise<void>): Promise<void> {
   await world.plane.elapse(120_000);
 }
 
-test("a job that has failed by itself when the Stop is seen stays a failure", async () => {
+test("a job that has already failed when the Stop is observed stays failed", async () => {
   await world.run("ci", { a: jobOf(all.slice(0, 2)) });
   await inOnePass(async () => {
     await world.finish("ci", "a", "work", "Failed");

@@ -4,7 +4,7 @@ import { isCancelReason } from "#machines/job-status.ts";
 import type { Progress } from "#workflows/expressions/functions.ts";
 import { type JobContext, whyGone, workspaceOf } from "./job-context.ts";
 
-/** How long a job may clean up, in milliseconds from when it was asked to end; GitHub gives as much. */
+/** How long a job may clean up after it is asked to end, in milliseconds. GitHub allows the same time. */
 const cleanupMs = 300_000;
 
 /**
@@ -19,13 +19,13 @@ export function courseOf(context: JobContext, job: JobStatus): Course {
   return mayCleanUp(context, job) ? "cleans up" : "ends";
 }
 
-/** Until when a job that must end may clean up, in milliseconds since the epoch; undefined for every other job. */
+/** Returns the cleanup deadline of a job that must end, in milliseconds since the epoch. Returns undefined for any other job. */
 export function cleanupDeadline({ phase, stopTime }: JobStatus): number | undefined {
   const since = phase === "Stopping" ? parseTime(stopTime) : undefined;
   return since === undefined ? undefined : since + cleanupMs;
 }
 
-/** There is something to clean up once a step has begun, and only where its files are. */
+/** Cleanup is possible only after a step has started, and only while the job's files exist. */
 function mayCleanUp(context: JobContext, job: JobStatus): boolean {
   const deadline = cleanupDeadline(job);
   return (
@@ -38,8 +38,8 @@ function mayCleanUp(context: JobContext, job: JobStatus): boolean {
 }
 
 /**
- * What status functions answer in a job that must end. One that is out of time has failed, and its steps are cancelled: so both hold,
- * whichever of them people expect.
+ * Returns the results of the status functions in a job that must end. A timed-out job has failed and its steps are cancelled, so
+ * both functions are true, whichever one users expect.
  */
 export function progressOfEnding({ reason }: Pick<JobStatus, "reason">): Progress {
   return { success: false, failure: !isCancelReason(reason), cancelled: true };

@@ -9,7 +9,7 @@ import { memberOf, resultOf } from "#workflows/values.ts";
 import type { Jobs } from "./job-context.ts";
 import type { Values } from "./steps/context.ts";
 
-/** How the jobs before a job went: all that it waits for, directly and by others, as on GitHub. */
+/** Summarizes the outcomes of a job's direct and indirect dependencies, as GitHub does. */
 export function progressOfNeeds({ ancestors }: JobPlan, jobs: Jobs, isEnding: boolean): Progress {
   const results = ancestors.map((id) => {
     const status = memberOf(jobs, id);
@@ -22,13 +22,13 @@ export function progressOfNeeds({ ancestors }: JobPlan, jobs: Jobs, isEnding: bo
   };
 }
 
-/** How the steps of a chain went so far. */
+/** Summarizes the outcomes of a chain's steps so far. */
 export function progressOfSteps(steps: readonly StepStatus[]): Progress {
   const isFailed = steps.some(isBad);
   return { success: !isFailed, failure: isFailed, cancelled: false };
 }
 
-/** The job, among those that a job waits for, by which `success()` does not hold. */
+/** Returns the dependency that makes `success()` false for a job. */
 export function unsuccessful({ needs, ancestors }: JobPlan, jobs: Jobs): [id: string, status: JobStatus] | undefined {
   for (const id of new Set([...needs, ...ancestors])) {
     const status = memberOf(jobs, id);
@@ -37,7 +37,7 @@ export function unsuccessful({ needs, ancestors }: JobPlan, jobs: Jobs): [id: st
   return undefined;
 }
 
-/** Whether an `if` holds; without one, `success()` decides. */
+/** Evaluates an `if`. The default is `success()`. */
 export function asks(condition: Condition | undefined, values: () => Values, progress: Progress): ConditionResult {
   if (condition === undefined || (!condition.asksStatus && !progress.success)) {
     return { ok: true, holds: progress.success };
@@ -46,7 +46,7 @@ export function asks(condition: Condition | undefined, values: () => Values, pro
   return known.ok ? evaluateCondition(condition, known.values, progress) : known;
 }
 
-/** Whether `continue-on-error` holds. One that has no value does not. */
+/** Evaluates `continue-on-error`. An expression without a value counts as false. */
 export function holds(flag: Flag, values: () => Values): boolean {
   if (typeof flag === "boolean") return flag;
   const known = values();

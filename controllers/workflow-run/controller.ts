@@ -28,30 +28,30 @@ import { createSources } from "./source.ts";
 import { deprecatedUse } from "./spec-fields.ts";
 
 export interface WorkflowSettings {
-  /** TTL that the workspace of a job gets when the job is over, in seconds. */
+  /** The TTL that a job's workspace gets when the job ends, in seconds. */
   readonly workspaceTtlSeconds: number;
-  /** Whether spec.shutdown, and changes of spec.suspend after the start, are obeyed; default: they are. */
+  /** Whether spec.shutdown, and changes to spec.suspend after the start, are honored. By default they are. */
   readonly deprecatedFields?: "honour" | "ignore";
 }
 
-/** What a process knows of a run beyond what is stored; losing it costs a little time and nothing else. */
+/** The in-memory state for a run. Losing it costs only a little time. */
 interface Memory {
   /** When child Runs were first seen, by UID. */
   readonly sightings: Map<string, number>;
-  /** Children that the API server would not have, by name. */
+  /** The children that the API server rejected, by name. */
   readonly refused: Map<string, string>;
-  /** Jobs at work after the last pass. */
+  /** The number of running jobs after the last pass. */
   activeJobs: number;
 }
 
 /**
- * What happens to the children of a run with so many jobs at work is gathered for so many milliseconds, so that not each
- * of hundreds of events costs a write of a large status. A run with fewer jobs goes on at once.
+ * For a run with this many running jobs, child events are batched for this many milliseconds, so that hundreds of events do not
+ * each cause a large status write. A run with fewer jobs continues immediately.
  */
 const wideJobs = 8;
 const gatheringMs = 100;
 
-/** Walks every WorkflowRun through its graph. It is the only writer of WorkflowRun status. */
+/** Creates the controller that advances every WorkflowRun through its graph. It is the only writer of WorkflowRun status. */
 export function createWorkflowRunController(
   deps: ControllerDeps,
   informers: Informers,
@@ -90,7 +90,7 @@ export function createWorkflowRunController(
   });
   informers.runtimes.onChange((old, next) => {
     if (old !== undefined || next === undefined) return;
-    // A new Runtime is rare, and any run of its namespace may wait for it.
+    // New Runtimes are rare, and any run in the namespace may be waiting for this one.
     for (const run of informers.workflowRuns.values()) {
       if (run.metadata.namespace === next.metadata.namespace && !hasEnded(run.status?.phase)) {
         controller.enqueue(keyOf(run));
@@ -128,7 +128,7 @@ export function createWorkflowRunController(
           const pass = await inSlices(advancing(seen, now), clock);
           const { status, changed, effects: due, answers, applied } = pass;
           memoryOf(seen.run.metadata.uid).activeJobs = Object.values(status.jobs ?? {}).filter(isActive).length;
-          // Of actions that changed nothing there is no record: they are answered all the same.
+          // Actions that changed nothing are not recorded, but still get a result.
           const answer: AnswerActions = {
             type: "answer",
             applied,
@@ -176,7 +176,7 @@ export function createWorkflowRunController(
     const cached = informers.workflowRuns.get(key);
     if (cached === undefined || cached.metadata.deletionTimestamp !== undefined) return undefined;
     const isBusy = actionInbox.isBusy(cached);
-    // What an action is told is for ever, also when nothing is written that could conflict: so it is decided on what is.
+    // An action's result is permanent, even if no write could conflict, so decide on the live object.
     const run = isBusy ? await orNothing(workflowRunClient.get(cached.metadata)) : cached;
     if (run === undefined || run.metadata.uid !== cached.metadata.uid) return undefined;
     const { uid } = run.metadata;
@@ -218,8 +218,8 @@ export function createWorkflowRunController(
   }
 
   /**
-   * Our children, and what stands under the names that the stored status expects. A name that no cache knows is read
-   * live, since what follows from its absence cannot be taken back.
+   * Returns the run's children, and the objects that have the names that the stored status expects. A name that is not cached is
+   * read from the API server, because the consequences of its absence are irreversible.
    */
   async function find<T extends KubeObject>(
     owner: WorkflowRun,
@@ -245,7 +245,7 @@ export function createWorkflowRunController(
   function nextWake(status: WorkflowRunStatus, seen: Seen, now: number): Outcome {
     if (status.phase === "Pending" && seen.source.kind === "unfrozen")
       return after(0, "start from the template snapshot");
-    // Actions were looked at all the same: a run whose templates cannot be read can be stopped.
+    // Actions have still been processed, so a run whose templates cannot be read can be stopped.
     if (seen.source.kind === "unavailable") return retry(seen.source.error);
     if (hasEnded(seen.run.status?.phase) && !hasEnded(status.phase)) return after(0, "the next attempt begins");
     if (actionInbox.hasReportedResults(effects.stored(seen)))
@@ -257,7 +257,7 @@ export function createWorkflowRunController(
       : after(Math.min(...times) - now, "a timeout, a retry, or a child status to record");
   }
 
-  /** Whether a child was read live that the caches do not know. */
+  /** Whether a live read found a child that is missing from the caches. */
   function isCacheStale({ run, runs: ownRuns, workspaces, children }: Seen): boolean {
     const knows = (informer: Informer<KubeObject>, found: Iterable<[string, Found<unknown>]>) =>
       [...found].every(([name, { kind }]) => kind !== "ours" || informer.get(`${run.metadata.namespace}/${name}`));
@@ -280,7 +280,7 @@ function warnOfField({ recorder, tally }: ControllerDeps, run: WorkflowRun, fiel
 
 interface AnswerActions {
   readonly type: "answer";
-  /** Those that changed the run. */
+  /** The actions that changed the run. */
   readonly applied: readonly AppliedAction[];
   readonly answers: readonly AppliedAction[];
 }

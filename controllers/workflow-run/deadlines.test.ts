@@ -24,7 +24,7 @@ const queued = (nextAttemptTime: string): WorkflowRunStatus => ({
   jobs: { a: { phase: "Queued", nextAttemptTime } },
 });
 
-test("the next attempt of a job is waited for; one that is due and has no place is no reason to look again and again", () => {
+test("a job's next attempt sets a deadline, but a due attempt without a slot causes no polling", () => {
   expect(deadlines(seen, queued("2026-01-01T00:00:12Z"), now)).toEqual([now + 2000]);
   expect(deadlines(seen, queued("2026-01-01T00:00:09Z"), now)).toEqual([]);
   expect(deadlines(seen, queued("2026-01-01T00:00:10Z"), now)).toEqual([]);

@@ -9,7 +9,9 @@ import type { Seen } from "./seen.ts";
 import { moverOf } from "./steps/movers.ts";
 import { sightingDelayMs } from "./work/observe-child.ts";
 
-/** When something is due by the clock, in milliseconds since the epoch: timeouts, next attempts, children to be written down. */
+/**
+ * Returns the times at which something is due, in milliseconds since the epoch: timeouts, next attempts, and children to record.
+ */
 export function deadlines(seen: Seen, status: WorkflowRunStatus, now: number): number[] {
   const times: (number | undefined)[] = [timeoutDeadline(seen, status)];
   for (const [id, job] of Object.entries(status.jobs ?? {})) times.push(...jobTimes(seen, id, job, now));
@@ -21,8 +23,8 @@ export function deadlines(seen: Seen, status: WorkflowRunStatus, now: number): n
 }
 
 function jobTimes({ source }: Seen, id: string, job: JobStatus, now: number): (number | undefined)[] {
-  // One that is due waits for a place, or for a Resume: the clock has nothing more to say. Nor has it once a job may not clean up any
-  // longer, and waits for its steps to end.
+  // An attempt that is already due is waiting for a slot or a Resume, so it needs no timer. Neither does a job that is past its
+  // cleanup deadline and is waiting for its steps to end.
   const next = job.phase === "Queued" ? parseTime(job.nextAttemptTime) : cleanupDeadline(job);
   if (next !== undefined && next > now) return [next];
   const plan = source.kind === "plan" && source.compiled.ok ? planOf(source.compiled.plan, id) : undefined;

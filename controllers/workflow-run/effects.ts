@@ -27,23 +27,23 @@ import { stepListOf } from "./steps/context.ts";
 import { neverClaimed } from "./steps/observe-script.ts";
 
 export interface EffectsWiring {
-  /** TTL that the workspace of a job gets when the job is over, in seconds. */
+  /** The TTL that a job's workspace gets when the job ends, in seconds. */
   readonly workspaceTtlSeconds: number;
-  /** Stores the frozen copy of the templates of a run. */
+  /** Stores the snapshot of a run's templates. */
   readonly freeze: (run: WorkflowRun, name: string) => Promise<void>;
-  /** The API server will not have this child of the run, however often it is asked. */
+  /** Called when the API server permanently rejects a child of the run. */
   readonly onRefused: (run: WorkflowRun, childName: string, message: string) => void;
-  /** UIDs of the actions that wait for a pass over the run, as far as the cache knows. */
+  /** Returns the UIDs of the actions that are waiting for a pass over the run, according to the cache. */
   readonly waitingActions: (run: WorkflowRun) => readonly string[];
-  /** There is something for the next pass that no watch tells. */
+  /** Requests another pass for a change that no watch reports. */
   readonly again: (run: WorkflowRun) => void;
 }
 
-/** The requests that follow from a status that is stored. All of them can be made again without harm. */
+/** The API requests that follow from a stored status. All of them are idempotent. */
 export interface Effects {
-  /** One effect of a pass. @throws what keeps it from being done at the moment; refusals are no errors. */
+  /** Performs one effect of a pass. @throws if the effect cannot be performed now. A rejection is not an error. */
   perform(effect: Effect, seen: Seen): Promise<void>;
-  /** What has to follow from any status, also one that was stored before a crash: see follow-ups.ts. */
+  /** Performs the follow-ups for any status, including a status that was stored before a crash. See follow-ups.ts. */
   follow(seen: Seen, status: WorkflowRunStatus): Promise<void>;
   /** The WorkflowRun with the status that this pass has stored. */
   stored(seen: Seen): WorkflowRun;
@@ -56,7 +56,7 @@ export interface Effects {
  */
 export const effectsAtOnce = 16;
 
-/** @returns what the workflow-run controller asks of the API server for the children of its runs. */
+/** @returns the API requests that the workflow-run controller makes for the children of its runs */
 export function createEffects(
   { client, clock, recorder }: ControllerDeps,
   informers: Informers,
@@ -82,7 +82,7 @@ export function createEffects(
         const job = { id: effect.job, runsOn: runtime.value };
         const workspace = childWorkspace({ owner: seen.run, job, jobAttempt: attempt, collision });
         if (await create(seen, workspace, workspaceClient, informers.workspaces)) return;
-        // No Run of ours may name somebody else's workspace: the effects after this one wait for the next pass.
+        // A child Run must never refer to another owner's workspace, so the remaining effects wait for the next pass.
         const taken = await orNothing(workspaceClient.get({ namespace, name: workspace.metadata.name }));
         if (taken !== undefined && !isChildOf(taken, seen.run)) {
           throw new Error(`a PersistentWorkspace named ${workspace.metadata.name} has a different owner`);
@@ -120,7 +120,7 @@ export function createEffects(
     return informers.workflowRuns.get(keyOf(run)) ?? run;
   }
 
-  /** The Run of a step as the status that was just stored names it. */
+  /** Builds the Run of a step, as named by the status that was just stored. */
   function plannedRun(seen: Seen, effect: { job: string; step: string; parent?: string }): New<Run> | undefined {
     const run = stored(seen);
     const context = contextOf({ ...seen, run }, effect.job);
@@ -138,8 +138,8 @@ export function createEffects(
   }
 
   /**
-   * Creates a child; false when there is an object of that name, which is looked at in the next pass. One that is
-   * refused is remembered for it.
+   * Creates a child. Returns false if an object with that name exists, which the next pass examines. A rejection is recorded for
+   * that pass.
    */
   async function create<T extends KubeObject>(
     seen: Seen,
@@ -151,13 +151,13 @@ export function createEffects(
       informer.noteWrite(await live.create(object));
     } catch (error) {
       if (isAlreadyExists(error)) {
-        // Somebody else's object wakes nobody here.
+        // Another owner's object does not trigger a pass.
         wiring.again(seen.run);
         return false;
       }
       if (!(error instanceof StatusError)) throw error;
       if (isOverQuota(error)) {
-        // There is room again when something goes, which no watch tells: the pass is repeated, and whoever waits is told why.
+        // No watch reports when quota is freed, so repeat the pass and tell the user why the run is waiting.
         const message = `${object.metadata.name} cannot be created yet: ${error.message}`;
         recordEvent(recorder, workflowRuns, seen.run, { type: "Warning", reason: "ChildRefused", message });
       }
@@ -174,7 +174,7 @@ export function createEffects(
       await runClient.delete(run.metadata, { preconditions: { uid, resourceVersion } });
       informers.runs.noteDelete(run);
     } catch (error) {
-      // Changed meanwhile: it is no step's Run any more, so the follow-up asks it to end.
+      // The Run has changed in the meantime. It no longer belongs to a step, so the follow-up asks it to terminate.
       if (!isNotFound(error) && !isConflict(error)) throw error;
     }
   }
@@ -187,7 +187,7 @@ export function createEffects(
     try {
       await patchChild(runClient, informers.runs, run, patch);
     } catch (error) {
-      // Nothing ends before this does: whoever waits for it is told why.
+      // Nothing can end until this Run does, so tell the user why.
       if (isForbidden(error)) {
         const message = `could not cancel Run ${run.metadata.name}: ${error.message}`;
         recordEvent(recorder, workflowRuns, seen.run, { type: "Warning", reason: "ChildRefused", message });
@@ -200,7 +200,8 @@ export function createEffects(
     const { abandoned, unneeded } = followUps(seen, status);
     const spec = { ttlSecondsAfterUnused: wiring.workspaceTtlSeconds };
     const known = wiring.waitingActions(seen.run);
-    // Whoever acts on a run does not wait until hundreds of workspaces have their TTL: the pass that comes for that goes on with them.
+    // An action should not wait until hundreds of workspaces have their TTL. The pass that handles the action continues with
+    // them.
     const isAsked = () => wiring.waitingActions(seen.run).some((uid) => !known.includes(uid));
     const tasks = [
       ...abandoned.map((run) => ({ name: run.metadata.name, do: () => cancel(run, seen) })),
@@ -217,10 +218,10 @@ export function createEffects(
   }
 }
 
-/** Bound of `spec.termination.message` of a Run. */
+/** The maximum length of a Run's `spec.termination.message`. */
 const maxTerminationMessage = boundOf(RunSpec.properties.termination.properties.message);
 
-/** Answers that will not change by asking again: the object is bad, or this controller may not create it. */
+/** Responses that a retry will not change, because the object is invalid or this controller may not create it. */
 const isRefusal = (error: StatusError) => [400, 403, 413, 422].includes(error.code) && !isOverQuota(error);
 
 async function patchChild<T extends PersistentWorkspace | Run>(
@@ -232,6 +233,6 @@ async function patchChild<T extends PersistentWorkspace | Run>(
   try {
     informer.noteWrite(await client.patch(child.metadata, patch));
   } catch (error) {
-    if (!isNotFound(error) && !isConflict(error)) throw error; // gone, or a namesake
+    if (!isNotFound(error) && !isConflict(error)) throw error; // deleted, or replaced by an object with the same name
   }
 }

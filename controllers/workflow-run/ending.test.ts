@@ -37,7 +37,7 @@ async function finish(step: string): Promise<void> {
   await plane.settle();
 }
 
-/** Lets a Run go all the way, as scheduler and agent would. */
+/** Takes a Run through all of its phases, as the scheduler and the agent would. */
 async function finishRun(child: Run): Promise<void> {
   const placed = { assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1 };
   const claimed = { ...placed, attempt: 1, startTime: timestamp(plane.clock.now()) };
@@ -53,7 +53,7 @@ async function finishRun(child: Run): Promise<void> {
 const ttlOfWorkspace = async () =>
   (await plane.client.of(persistentWorkspaces).list({ namespace })).items[0]?.spec.ttlSecondsAfterUnused;
 
-test("the workspace of a job has no TTL as long as the job goes on, however long that is, and gets it with its end", async () => {
+test("a job's workspace has no TTL however long the job runs, and gets it when the job ends", async () => {
   await createRuntime();
   await start();
   await plane.create(workflowRuns, {
@@ -62,7 +62,7 @@ test("the workspace of a job has no TTL as long as the job goes on, however long
   });
   await plane.settle();
   await finish("one");
-  // The second step waits for a place, for a day.
+  // The second step waits a day for capacity.
   await plane.elapse(24 * 3_600_000);
   expect(await ttlOfWorkspace()).toBeUndefined();
   await finish("two");
@@ -70,7 +70,7 @@ test("the workspace of a job has no TTL as long as the job goes on, however long
   expect(await ttlOfWorkspace()).toBe(workspaceTtlSeconds);
 });
 
-test("a controller that was away at the end of a job gives its workspace the TTL when it is back", async () => {
+test("a controller that was down when a job ended sets the workspace's TTL after it restarts", async () => {
   const run = await plane.create(
     workflowRuns,
     { metadata: { name: "w", namespace }, spec: { jobs: { a: { "runs-on": "bash", steps: steps("one") } } } },
@@ -90,7 +90,7 @@ test("a controller that was away at the end of a job gives its workspace the TTL
   expect(await ttlOfWorkspace()).toBe(workspaceTtlSeconds);
 });
 
-/** A WorkflowRun of a Workflow that has failed, with one child Run. */
+/** Creates a failed WorkflowRun of a Workflow, with one child Run. */
 async function endedRun(child: Partial<RunStatus> | undefined, message = "job a did not succeed"): Promise<void> {
   await plane.create(workflows, {
     metadata: { name: "template", namespace },
@@ -113,7 +113,7 @@ async function endedRun(child: Partial<RunStatus> | undefined, message = "job a 
   );
 }
 
-test("what has ended costs a controller that starts nothing but the lists", async () => {
+test("finished runs cost a starting controller only its initial lists", async () => {
   await endedRun({ completionTime: timestamp(plane.clock.now()) });
   const asked = new Set<string>();
   plane.api.faults.onRequest = ({ verb }) => {
@@ -125,7 +125,7 @@ test("what has ended costs a controller that starts nothing but the lists", asyn
   expect([...asked].sort()).toEqual(["list", "watch"]);
 });
 
-test("a Run that is still at work for a WorkflowRun that has ended is asked to end, however long the reason is", async () => {
+test("a running Run of a finished WorkflowRun is asked to terminate, however long the reason is", async () => {
   await endedRun(undefined, `job a did not succeed (${"x".repeat(3000)})`);
   await start();
   await plane.elapse(60_000);
@@ -133,7 +133,7 @@ test("a Run that is still at work for a WorkflowRun that has ended is asked to e
   expect(termination).toMatchObject({ mode: "Immediate", message: expect.stringMatching(/^job a did not succeed/) });
 });
 
-test("a Run of a WorkflowRun that is out of time is told so", async () => {
+test("a Run of a timed-out WorkflowRun gets the timeout in its termination message", async () => {
   await createRuntime();
   await start();
   await plane.create(workflowRuns, {
@@ -144,7 +144,7 @@ test("a Run of a WorkflowRun that is out of time is told so", async () => {
   expect((await children())[0]?.spec.termination?.message).toBe("the run took longer than 10s");
 });
 
-test("64 jobs that end one after the other within a second cost few writes of the WorkflowRun", async () => {
+test("64 jobs that end within a second cause only a few writes of the WorkflowRun", async () => {
   await createRuntime();
   await start();
   const jobs = Object.fromEntries(
@@ -162,7 +162,7 @@ test("64 jobs that end one after the other within a second cost few writes of th
   expect(plane.api.counters.writes("workflowruns.kruntimes.io")).toBeLessThan(20);
 });
 
-test("a step says which limit it has passed, and one that is skipped which condition did not hold", async () => {
+test("a step reports the limit that it exceeded, and a skipped step reports its false condition", async () => {
   await createRuntime();
   await plane.create(actions, { metadata: { name: "slow", namespace }, spec: { steps: steps("inner") } });
   const own = [

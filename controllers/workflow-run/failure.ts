@@ -4,7 +4,7 @@ import { backoffAfter, type Retry } from "#api/runs.ts";
 import { holds } from "./conditions.ts";
 import { headOf, type JobContext } from "./job-context.ts";
 
-/** `continue-on-error` of a job that fails now: nothing, or the mark for its event. */
+/** Evaluates `continue-on-error` for a job that is failing. Returns the marker for its event, or nothing. */
 export function passedOver(context: JobContext): { readonly continued?: true } {
   const isPassed = holds(context.job.continueOnError, () => ({ ok: true, values: headOf(context) }));
   return isPassed ? { continued: true } : {};

@@ -4,7 +4,10 @@ import { labels } from "#api/labels.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { familyOf } from "./family.ts";
 
-/** Runs of which each is the job of the one before; `isNeeded`: its job still waits for the next one. */
+/**
+ * Builds a chain of runs in which each is a job of the previous run. `isNeeded` means that its job is still waiting for the next
+ * run.
+ */
 function holderAmong(...chain: readonly (readonly [phase: string, isNeeded?: boolean])[]): string | undefined {
   const all = chain.map(([phase, isNeeded = true], level) => ({
     metadata: {
@@ -24,14 +27,14 @@ function holderAmong(...chain: readonly (readonly [phase: string, isNeeded?: boo
   return family.holderOf(all.at(-1) as WorkflowRun)?.metadata.name;
 }
 
-test("the nearest run above that is suspended holds a run, unless one in between ends", () => {
+test("the nearest suspended ancestor holds a run, unless a run in between is ending", () => {
   expect(holderAmong(["Running"], ["Running"], ["Running"])).toBeUndefined();
   expect(holderAmong(["Suspended"], ["Running"], ["Running"])).toBe("run-0");
   expect(holderAmong(["Suspended"], ["Suspended"], ["Running"])).toBe("run-1");
   expect(holderAmong(["Suspended"], ["Stopping"], ["Running"])).toBeUndefined();
 });
 
-test("an end on its way down holds the runs that it has not reached, and not the one whose turn it is", () => {
+test("a propagating end holds the runs that it has not reached, but not the next run in line", () => {
   expect(holderAmong(["Stopping", false], ["Running"], ["Running"])).toBe("run-0");
   expect(holderAmong(["Stopping", false], ["Running"])).toBeUndefined();
 });

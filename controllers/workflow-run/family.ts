@@ -14,15 +14,22 @@ import { memberOf } from "#workflows/values.ts";
  * cycle.
  */
 export interface Family {
-  /** The run whose job this one is; undefined also when it is gone, and the garbage collector will come. */
+  /**
+   * Returns the run that this run is a job of. Also returns undefined if that run was deleted and garbage collection is pending.
+   */
   parentOf(run: WorkflowRun): WorkflowRun | undefined;
-  /** The nearest run above that is suspended, or whose end is on its way down: nothing begins below it. One that ends beats those above it. */
+  /**
+   * Returns the nearest ancestor that is suspended or whose end is still propagating. Nothing starts below that ancestor. An
+   * ancestor that is ending overrides the ancestors above it.
+   */
   holderOf(run: WorkflowRun): WorkflowRun | undefined;
-  /** The runs below a run that have not ended: they end when their job is to, and nothing begins there while one above is suspended. */
+  /**
+   * Returns a run's unfinished descendants. They end when their job must end, and start nothing while an ancestor is suspended.
+   */
   below(run: WorkflowRun): Iterable<WorkflowRun>;
 }
 
-/** @returns the relations of WorkflowRuns as the caches know them. */
+/** @returns the relationships between WorkflowRuns, according to the caches */
 export function familyOf({ workflowRuns: cache }: Pick<Informers, "workflowRuns">): Family {
   return { parentOf, holderOf: (run) => holderOf(run, 1), below: (run) => below(run, 1) };
 
@@ -34,7 +41,7 @@ export function familyOf({ workflowRuns: cache }: Pick<Informers, "workflowRuns"
 
   function holderOf(run: WorkflowRun, level: number): WorkflowRun | undefined {
     const parent = level >= maxLevels ? undefined : parentOf(run);
-    // The end comes down level by level. Until the run in between has followed, what is below it stays as it is.
+    // An end propagates one level at a time. Until the intermediate run has followed, its descendants stay as they are.
     if (level > 1 && parent !== undefined && !isNeededBy(parent, run) && !hasEnded(run.status?.phase)) return parent;
     if (parent === undefined || parent.status?.phase === "Stopping") return undefined;
     return parent.status?.phase === "Suspended" ? parent : holderOf(parent, level + 1);
@@ -50,18 +57,18 @@ export function familyOf({ workflowRuns: cache }: Pick<Informers, "workflowRuns"
   }
 }
 
-/** Whether a Resume of this very run would do something: it is suspended, or a gate of it waits. */
+/** Whether a Resume of this specific run would have an effect, because it is suspended or has a waiting gate. */
 export function waitsForResume({ status }: WorkflowRun): boolean {
   return status?.suspended === true || Object.values(status?.jobs ?? {}).some(({ phase }) => phase === "Suspended");
 }
 
-/** The WorkflowRun that an object is a child of. */
+/** Returns the WorkflowRun that owns an object. */
 export function ownerOf(child: KubeObject | undefined) {
   const owner = child?.metadata.ownerReferences?.find((reference) => reference.controller);
   return owner?.kind === workflowRuns.kind ? owner : undefined;
 }
 
-/** The job that a run was made for. */
+/** Returns the job that a run was created for. */
 export const jobIn = (parent: WorkflowRun, { metadata }: WorkflowRun) =>
   memberOf(parent.status?.jobs, metadata.labels?.[labels.job] ?? "");
 

@@ -7,11 +7,13 @@ import { hasEnded } from "#api/workflow-phases.ts";
 import { isActive } from "#machines/derive.ts";
 import type { Seen } from "./seen.ts";
 
-/** What follows from a stored status for objects that it has no step or job for any more. */
+/** The actions that a stored status implies for objects that no longer belong to a step or job. */
 export interface FollowUps {
-  /** Child Runs that nobody waits for: replaced, or of a step that was given up. They are asked to end. */
+  /**
+   * Child Runs that are no longer needed, because they were replaced or their step was abandoned. They are asked to terminate.
+   */
   readonly abandoned: readonly Run[];
-  /** Workspaces of job attempts that are over: they get their TTL now, and not before. */
+  /** The workspaces of finished job attempts. They get their TTL now, and not earlier. */
   readonly unneeded: readonly PersistentWorkspace[];
 }
 
@@ -19,11 +21,11 @@ export interface FollowUps {
 export const isUnasked = ({ spec, status, metadata }: Run): boolean =>
   !isTerminal(status?.phase) && metadata.deletionTimestamp === undefined && spec.termination === undefined;
 
-/** It would stay for ever. */
+/** Whether the workspace has no TTL, and would be kept forever. */
 export const lacksTtl = ({ spec, metadata }: PersistentWorkspace): boolean =>
   spec.ttlSecondsAfterUnused === undefined && metadata.deletionTimestamp === undefined;
 
-/** Which objects a WorkflowRun with this status, just stored, does not need any more. */
+/** Determines which objects a WorkflowRun no longer needs, given the status that was just stored. */
 export function followUps(seen: Seen, status: WorkflowRunStatus): FollowUps {
   const wanted = new Set<string>();
   for (const job of Object.values(status.jobs ?? {})) {

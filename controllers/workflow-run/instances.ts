@@ -6,8 +6,8 @@ import type { MatrixInstance } from "#workflows/plan.ts";
 type Values = MatrixInstance["values"];
 
 /**
- * An instance that its matrix did not have before. After a Retry no child may have the name of one of an earlier attempt, so it begins
- * with the number of its job; what instances with the same values have done before stays known.
+ * Creates an instance that is new to its matrix. It starts with its job's attempt number, so that no child reuses a name from
+ * before a Retry. The history of earlier instances with the same values is preserved.
  */
 export function newInstance({ attempt = 1, opened, former }: JobStatus, values: Values): JobStatus {
   const known = former?.find(({ matrix }) => jsonEqual(matrix, values));
@@ -20,7 +20,7 @@ export function newInstance({ attempt = 1, opened, former }: JobStatus, values: 
   };
 }
 
-/** Those of the former instances that the matrix does not have again. */
+/** Returns the former instances that have not returned to the matrix. */
 export function stillFormer(former: readonly FormerInstance[], instances: readonly { readonly values: Values }[]) {
   return former.filter(({ matrix }) => !instances.some(({ values }) => jsonEqual(values, matrix)));
 }

@@ -11,21 +11,21 @@ import type { Found, Seen } from "./seen.ts";
 
 export type Jobs = Readonly<Record<string, JobStatus>>;
 
-/** What the decisions about one job look at. */
+/** The inputs for decisions about one job. */
 export interface JobContext {
   readonly seen: Seen;
   readonly plan: WorkflowPlan;
-  /** Of an instance of a matrix: the plan of its job, under the id of the instance. */
+  /** For a matrix instance, this is the plan of its job with the instance's ID. */
   readonly job: JobPlan;
   readonly instance?: Instance;
-  /** In its concurrency group. */
+  /** The job's membership in its concurrency group. */
   readonly membership?: ConcurrencyStatus;
-  /** All jobs as this pass has left them so far; producers come before consumers. */
+  /** All jobs, with the changes that this pass has made so far. Producers come before consumers. */
   readonly jobs: Jobs;
   readonly values: RunValues;
-  /** The run was stopped: what begins now cleans up. */
+  /** The run was stopped, so anything that starts now is cleanup. */
   readonly isStopping: boolean;
-  /** The run ends at once: nothing cleans up. */
+  /** The run is ending immediately, without cleanup. */
   readonly isTerminating: boolean;
   /** Nothing new may start. */
   readonly isSuspended: boolean;
@@ -48,15 +48,15 @@ export function jobContext(seen: Seen, plan: WorkflowPlan, id: string, now: numb
   return { seen, plan, job: { ...job, id }, instance, jobs, values, ...idle, now };
 }
 
-/** The context `inputs`. */
+/** Returns the `inputs` context. */
 export const inputsOf = ({ source }: Seen): RunValues["inputs"] => (source.kind === "plan" ? source.inputs : {});
 
-/** What the fields of the job itself can see. */
+/** Returns the values that the job's own fields can use. */
 export function headOf({ job, jobs, values, instance }: JobContext): ContextValues {
   return headValues(job, jobs, values, instance);
 }
 
-/** The name of the Runtime of the job. */
+/** Returns the name of the job's Runtime. */
 export function runtimeNameOf(context: JobContext): Evaluated {
   const work = chainOf(context.job);
   if (work === undefined) return { ok: false, message: "it has no steps" };
@@ -64,13 +64,13 @@ export function runtimeNameOf(context: JobContext): Evaluated {
   return runtimeName(work.runsOn, headOf(context), work.isImage);
 }
 
-/** The variables of the workflow and of the job. */
+/** Returns the variables of the workflow and the job. */
 export function envOf(context: JobContext): EnvResult {
   const outer = evaluateEnv(context.plan.env, { ...context.values });
   return outer.ok ? evaluateEnv(context.job.env, headOf(context), outer.env) : outer;
 }
 
-/** Name of the workspace of the current attempt of a job. */
+/** Returns the name of the workspace for a job's current attempt. */
 export function workspaceNameOf(
   { seen, job }: { readonly seen: Pick<Seen, "run">; readonly job: Pick<JobPlan, "id"> },
   status: JobStatus,
@@ -83,14 +83,14 @@ export function workspaceNameOf(
   });
 }
 
-/** Why the files of a job are not there (any more); undefined while they are, or are being placed. */
+/** Returns why a job's files are unavailable, or undefined if they exist or the workspace is still being bound. */
 export function whyGone(found: Found<PersistentWorkspace>): string | undefined {
   const phase = found.kind === "ours" ? (found.object.status?.phase ?? "Pending") : "Released";
   if (phase === "Lost") return "the job's Pod was lost, along with its files";
   return phase === "Released" ? "the job's files were deleted" : undefined;
 }
 
-/** What stands under the name of the workspace of the current attempt of a job. */
+/** Looks up the object that has the workspace name of a job's current attempt. */
 export function workspaceOf(context: JobContext, status: JobStatus): Found<PersistentWorkspace> {
   return context.seen.workspaces.get(workspaceNameOf(context, status)) ?? { kind: "absent" };
 }

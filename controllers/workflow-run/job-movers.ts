@@ -18,7 +18,7 @@ import type { PlacedEffect } from "./steps/chain.ts";
 
 export type MoverEffect = JobEffect | JobWorkflowEffect | PlacedEffect;
 
-/** @returns the job after this pass; the same object when it has not moved */
+/** @returns the job after this pass, or the same object if it has not changed */
 type JobMover = (
   context: JobContext,
   old: JobStatus,
@@ -26,7 +26,7 @@ type JobMover = (
   add: (effect: MoverEffect) => void,
 ) => JobStatus;
 
-/** How a job moves, by its kind: its chart and its observer. */
+/** The statechart and observer for each kind of job. */
 export const jobMovers: Readonly<Record<JobPlan["work"]["kind"], JobMover>> = {
   steps(context, old, standing, add) {
     const settled = settle({

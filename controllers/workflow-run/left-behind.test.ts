@@ -1,4 +1,4 @@
-/** What the status of a run says when that does not get to its end. */
+/** Tests the status of a run that does not complete. */
 import { expect, onTestFinished, test } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
@@ -29,7 +29,7 @@ test.each(["Terminated", "TimedOut"])(
   },
 );
 
-test("long refusals of many children fit into the status", async () => {
+test("long rejection messages for many children fit in the status", async () => {
   const refusal = { message: "語".repeat(5000), code: 403 as const };
   const plane = new ControlPlane([({ kind }) => (kind === "PersistentWorkspace" ? [refusal] : [])]);
   onTestFinished(() => plane.stop());

@@ -23,7 +23,7 @@ test("a job whose `with` cannot be evaluated fails, and calls nothing", async ()
   expect(await jobStatus("call")).not.toHaveProperty("workflowRunName");
 });
 
-test("a step that uses an Action has all of its time, and no more", async () => {
+test("a step that uses an Action gets exactly its timeout", async () => {
   await world.plane.create(actions, { metadata: { name: "slow", namespace }, spec: { steps: [step("inner")] } });
   await world.run("ci", { a: job([], { steps: [{ name: "one", uses: "slow", timeout: "1m" }] }) });
   await world.plane.elapse(59_000);
@@ -32,7 +32,7 @@ test("a step that uses an Action has all of its time, and no more", async () => 
   expect((await jobStatus("a"))?.steps).toMatchObject([{ phase: "Stopping" }]);
 });
 
-test("of the outputs of a matrix the last text wins, and one that is empty everywhere is empty", async () => {
+test("a matrix output is the last non-empty value, or empty if all instances leave it empty", async () => {
   const include = [{ v: "first" }, { v: "second" }, { v: "" }];
   const outputs = { v: "${{ matrix.v }}", none: "${{ '' }}" };
   await world.run("ci", { m: job(["one"], { strategy: { matrix: { include } }, outputs }) });
@@ -41,7 +41,7 @@ test("of the outputs of a matrix the last text wins, and one that is empty every
   expect((await jobStatus("m"))?.outputs).toEqual({ v: "second", none: "" });
 });
 
-test("a step at work has the start time of its Run", async () => {
+test("a running step has the start time of its Run", async () => {
   await world.run("ci", { a: job(["one"]) });
   const ref = { name: (await world.child("ci", "a", "one"))?.metadata.name ?? "", namespace };
   const startTime = timestamp(world.plane.clock.now() + 3000);

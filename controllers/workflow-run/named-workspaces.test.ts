@@ -12,7 +12,7 @@ test.each([
   ["Queued", 1],
   ["Running", 1],
   ["Suspended", 1],
-  // Steps that clean up work with the files of those before them.
+  // Cleanup steps use the files of the earlier steps.
   ["Stopping", 1],
   ["Succeeded", 0],
   ["Failed", 0],

@@ -15,7 +15,7 @@ import { isTime } from "./observe-job.ts";
 import { type Ending, type JobPassContext, observeNeeds } from "./observe-needs.ts";
 import { firstSeen, observeAbsence, sightingDelayMs } from "./work/observe-child.ts";
 
-/** What is due for a job that uses a Workflow. */
+/** Returns the next event for a job that uses a Workflow. */
 export function observeCall(
   context: JobContext,
   job: JobStatus,
@@ -56,7 +56,7 @@ type Given =
   | { readonly ok: true; readonly inputs: Readonly<Record<string, string>> }
   | { readonly ok: false; readonly message: string };
 
-/** The values that the job hands to the Workflow. */
+/** Returns the values that the job passes to the Workflow. */
 function inputsOf(context: JobContext): Given {
   const inputs: [string, string][] = [];
   for (const [name, template] of callOf(context.job)?.with ?? []) {
@@ -67,7 +67,7 @@ function inputsOf(context: JobContext): Given {
   return { ok: true, inputs: Object.fromEntries(inputs) };
 }
 
-/** The child of a job as its status names it; undefined when it cannot be made any more. */
+/** Builds the child that a job's status names. Returns undefined if it can no longer be created. */
 export function buildCall(
   context: JobContext,
   { attempt = 1, collision = 0 }: JobStatus,
@@ -95,7 +95,7 @@ function observeChild(
 ): JobWorkflowEvent | undefined {
   const { seen, now } = context;
   const name = job.workflowRunName ?? "";
-  // Ordered in this very pass: nothing can be there yet.
+  // The child was requested in this pass, so it cannot exist yet.
   if (stored?.workflowRunName !== name) return undefined;
   const found = seen.children.get(name) ?? { kind: "absent" };
   if (found.kind !== "ours") {
@@ -146,7 +146,7 @@ function observeEnd(
   return failed(notSucceeded(`WorkflowRun ${child.metadata.name}`, { reason, message }));
 }
 
-/** That the child exists is written down once it is as old as child Runs must be. */
+/** Records that the child exists once it has reached the same minimum age as child Runs. */
 function observeSight(context: JobContext, job: JobStatus, child: WorkflowRun): JobWorkflowEvent | undefined {
   const since = firstSeen(context, child);
   if (job.phase !== "Running" || job.startTime !== undefined || context.now - since < sightingDelayMs) return undefined;

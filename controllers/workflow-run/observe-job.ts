@@ -50,7 +50,7 @@ export function observeJob(
   }
 }
 
-/** Whether the time of the next attempt has come. */
+/** Whether the next attempt is due. */
 export const isTime = (job: JobStatus, now: number): boolean => now >= (parseTime(job.nextAttemptTime) ?? 0);
 
 function observeWaiting(context: JobContext, ending: Ending | undefined, budget: Budget): JobEvent | undefined {
@@ -67,7 +67,7 @@ function observeWaiting(context: JobContext, ending: Ending | undefined, budget:
   return { type: "READY", steps: stepsOf(job).map(({ name }) => name), now };
 }
 
-/** What a job that is due cannot do without: the name of its Runtime, artifacts, a store in common with their producers. */
+/** Finds a missing prerequisite of a due job: the name of its Runtime, its artifacts, or a store shared with their producers. */
 function missingPart(context: JobContext): { readonly reason: string; readonly message: string } | undefined {
   const { seen, plan, job, jobs } = context;
   const runtime = runtimeNameOf(context);
@@ -80,7 +80,7 @@ function missingPart(context: JobContext): { readonly reason: string; readonly m
 
 function exceededBudget({ job, instance }: JobContext, budget: Budget): ReturnType<typeof missingPart> {
   const length = stepCount(job);
-  // A matrix has taken the room of all its instances.
+  // A matrix has already reserved space for all of its instances.
   if (instance !== undefined || budget.take(length * stepBytes)) return undefined;
   return {
     reason: "StatusTooLarge",
@@ -99,7 +99,7 @@ const endOf = (context: JobContext, job: JobStatus, budget: Budget): ChainEnd =>
   now: context.now,
 });
 
-/** Another attempt instead of a failure, unless the run has to end anyway. */
+/** Starts another attempt instead of failing, unless the run has to end anyway. */
 function failing(
   context: JobContext,
   job: JobStatus,
@@ -144,7 +144,7 @@ function observeWorkspace(
   budget: Budget,
 ): JobEvent | undefined {
   const { seen, now } = context;
-  // Ordered, or renamed, in this very pass: nothing can be there yet.
+  // The workspace was requested or renamed in this pass, so it cannot exist yet.
   if (
     stored === undefined ||
     stored.phase === "Waiting" ||
@@ -156,7 +156,7 @@ function observeWorkspace(
   const found = workspaceOf(context, job);
   const gone = whyGone(found);
   if (gone === undefined) return undefined;
-  // Files that a step has used cannot be had again, whatever has become of the name.
+  // Files that a step has used cannot be recovered, whatever object has the name now.
   if ((job.steps ?? []).some((step) => wasUsed(context, step))) {
     if (!mustStartAnother(job.steps ?? [])) return undefined;
     const again = nextAttempt(context, job, { reason: "WorkspaceLost", message: gone });
@@ -179,7 +179,9 @@ function observeWorkspace(
   }
 }
 
-/** Whoever is asked to let the job go on is not left waiting when it cannot: a step behind the gate would miss its files. */
+/**
+ * Fails a gate whose job cannot continue because later steps would miss their files, so that the approver is not kept waiting.
+ */
 function observeLossAtGate(context: JobContext, job: JobStatus): JobEvent | undefined {
   const { steps = [] } = job;
   const gone = whyGone(workspaceOf(context, job));
@@ -187,7 +189,7 @@ function observeLossAtGate(context: JobContext, job: JobStatus): JobEvent | unde
   return gone === undefined || !isMissed ? undefined : { type: "WORKSPACE_LOST", message: gone, now: context.now };
 }
 
-/** Whether a step of this attempt has been claimed by a Pod: then there may be files that would be missed. */
+/** Whether a Pod has claimed a step of this attempt, in which case there may be files to lose. */
 function wasUsed(context: JobContext, step: Pick<StepStatus, "phase" | "runName" | "steps">): boolean {
   if (step.steps?.some((inner) => wasUsed(context, inner))) return true;
   if (!noStepEnded([step])) return true;

@@ -12,9 +12,9 @@ import { headOf, type JobContext } from "./job-context.ts";
 import { type Ending, type JobPassContext, observeNeeds } from "./observe-needs.ts";
 
 /**
- * What is due for a job with a matrix.
+ * Returns the next event for a matrix job.
  *
- * @param instances its instances with their ids, once they are listed
+ * @param instances its instances with their IDs, once they are listed
  */
 export function observeMatrix(
   context: JobContext,
@@ -51,7 +51,7 @@ function observeWaiting(
     return { type: "CANNOT_START", reason: "ExpressionFailed", message, ...passedOver(context), now };
   }
   const { instances } = known;
-  // Room for all of it at once: a matrix of which some instances cannot be listed is of no use.
+  // Reserve space for all instances at once, because a matrix is useless if some instances cannot be listed.
   const values = instances.reduce((sum, each) => sum + bytesOf(each.values), 0);
   const size = values + instances.length * (jobBytes + stepBytes * stepCount(job));
   if (!budget.take(size)) {
@@ -90,7 +90,7 @@ function observeInstances(
   return { type: "INSTANCE_FAILED", reason: "StatusTooLarge", message: outputsTooLarge.message, now };
 }
 
-/** The instance that failed first. */
+/** Returns the instance that failed first. */
 function firstFailed(
   instances: readonly (readonly [id: string, status: JobStatus])[],
 ): readonly [string, JobStatus] | undefined {
@@ -100,7 +100,7 @@ function firstFailed(
     .toSorted(([, a], [, b]) => when(a) - when(b))[0];
 }
 
-/** Of outputs of one name the last instance that has a text wins, in the order of the matrix. */
+/** Merges the outputs of the instances. For each name, the last non-empty value in matrix order wins. */
 function mergedOutputs(instances: readonly JobStatus[]): Record<string, string> {
   const merged: Record<string, string> = {};
   for (const { outputs = {} } of instances) {

@@ -12,19 +12,19 @@ import { headOf, type JobContext } from "./job-context.ts";
 export interface Ending {
   readonly reason: JobCancelReason;
   readonly message: string;
-  /** Jobs that ask how the others went (`if: always()`, `if: cancelled()`) run all the same. */
+  /** Jobs that check how other jobs ended (`if: always()`, `if: cancelled()`) still run. */
   readonly cleansUp?: true;
 }
 
-/** How things stand for a job in a pass. */
+/** The situation of a job during a pass. */
 export interface JobPassContext {
-  /** The job as the API server has it. */
+  /** The job as stored in the API server. */
   readonly stored: JobStatus | undefined;
-  /** Set while the run, or the matrix that the job is an instance of, is being ended. */
+  /** Set while the run, or the job's matrix, is being ended. */
   readonly ending: Ending | undefined;
   /** Whether another job may start. */
   readonly canStart: boolean;
-  /** Its run has to end, and learns so in this pass as soon as the results of its jobs are in. */
+  /** The run has to end, and will be notified in this pass after its jobs' results are known. */
   readonly isAboutToEnd: boolean;
   readonly budget: Budget;
 }
@@ -36,12 +36,12 @@ export interface JobPassContext {
 export function endingOf(ending: Ending | undefined, context: JobContext, { phase }: JobStatus): Ending | undefined {
   const { job, jobs } = context;
   if (ending?.cleansUp !== true || job.if?.asksStatus !== true) return ending;
-  if (phase === "Waiting") return undefined; // it is asked when its turn comes
+  if (phase === "Waiting") return undefined; // it is evaluated when its turn comes
   const asked = asks(job.if, () => ({ ok: true, values: headOf(context) }), progressOfNeeds(job, jobs, true));
   return asked.ok && asked.holds ? undefined : ending;
 }
 
-/** That a job will not run. */
+/** The events for a job that will not run. */
 export type Unready =
   | { readonly type: "SKIP"; readonly reason: JobSkipReason; readonly message: string; readonly now: number }
   | {
@@ -51,7 +51,7 @@ export type Unready =
       readonly now: number;
     };
 
-/** Whether a job that waits for others may begin: not yet, never, or now. The same for jobs of every kind. */
+/** Determines whether a job with dependencies may start now, later or never. This is the same for every kind of job. */
 export function observeNeeds(context: JobContext, ending: Ending | undefined): "wait" | "ready" | Unready {
   const { job, jobs, now } = context;
   if (ending !== undefined) return { type: "SKIP", ...ending, now };
@@ -64,7 +64,8 @@ export function observeNeeds(context: JobContext, ending: Ending | undefined): "
       now,
     };
   }
-  // Also where one of them has failed already: jobs behind this one, which clean up perhaps, would begin while the others still work.
+  // Wait even if one dependency has already failed. Otherwise later jobs, such as cleanup jobs, would start while the other
+  // dependencies are still running.
   const isReady = job.needs.every((id) => {
     const phase = memberOf(jobs, id)?.phase;
     return phase !== undefined && hasEnded(phase);

@@ -16,7 +16,7 @@ export function observeRun(seen: Seen, status: WorkflowRunStatus, now: number): 
   return event && withOutputs(event, seen, status);
 }
 
-/** An event by which a run may end without success, with those outputs of the run that have a value. */
+/** Adds the run's available outputs to an event that may end the run unsuccessfully. */
 export function withOutputs(
   event: WorkflowRunEvent,
   { run, source }: Seen,
@@ -35,7 +35,7 @@ export function withOutputs(
 function observePhase(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
   switch (status.phase) {
     case "Pending":
-      // Before it has begun there is nothing to clean up.
+      // A run that has not started has nothing to clean up.
       return observeParent(seen, now, "at once") ?? observePending(seen, now);
     case "Running":
     case "Suspended":
@@ -67,7 +67,7 @@ function observeSum({ run, source }: Seen, status: WorkflowRunStatus, now: numbe
   return { type: "OUTPUTS_FAILED", reason: result.reason, message: result.message, now };
 }
 
-/** A run that is a job of another one ends as that does: what cleans up there cleans up here. */
+/** A child run ends in the same way as its parent. If the parent cleans up, so does the child. */
 function observeParent({ parent, run }: Seen, now: number, haste?: "at once"): WorkflowRunEvent | undefined {
   if (parent === undefined || isNeededBy(parent, run)) return undefined;
   const job = jobIn(parent, run);
@@ -77,7 +77,7 @@ function observeParent({ parent, run }: Seen, now: number, haste?: "at once"): W
   return { type: parent.status?.reason === "TimedOut" ? "TIME_OUT" : "STOP", message, now };
 }
 
-/** A run that is ending already cleans up no longer than the one that it is a job of. */
+/** A run that is already ending cleans up no longer than its parent does. */
 function observeTermination(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
   if (status.phase !== "Stopping" || status.shutdown === "Terminate") return undefined;
   const event = observeParent(seen, now);
@@ -118,7 +118,7 @@ function observePending({ run, source }: Seen, now: number): WorkflowRunEvent | 
   }
 }
 
-/** When the run is out of time; undefined without a limit, and when there is nothing that could be ended for it. */
+/** Returns when the run times out. Returns undefined if it has no timeout, or if there is nothing left to end. */
 export function timeoutDeadline({ run }: Seen, status: WorkflowRunStatus): number | undefined {
   const timeout = parseDuration(run.spec.timeout);
   const start = parseTime(status.startTime);
@@ -133,7 +133,7 @@ function observeTimeout(seen: Seen, status: WorkflowRunStatus, now: number): Wor
   return { type: "TIME_OUT", message: `the run took longer than ${seen.run.spec.timeout}`, now };
 }
 
-/** Whether jobs wait for a place for their files. Which Pod that is stays out of the status. */
+/** Reports whether jobs are waiting for their workspaces. The status never names the Pod. */
 function observeWorkspaces(seen: Seen, status: WorkflowRunStatus, now: number): WorkflowRunEvent | undefined {
   const waits: string[] = [];
   for (const found of seen.workspaces.values()) {

@@ -16,49 +16,49 @@ export type Found<T> =
   | { readonly kind: "foreign" }
   | { readonly kind: "absent" };
 
-/** Where the graph of the run comes from. */
+/** The source of the run's graph. */
 export type Source =
-  /** Inline jobs, or a frozen copy of the Workflow. */
+  /** Inline jobs, or a snapshot of the Workflow. */
   | {
       readonly kind: "plan";
       readonly compiled: Compiled<WorkflowPlan>;
-      /** The context `inputs`, with types and defaults. */
+      /** The `inputs` context, with types and defaults applied. */
       readonly inputs: Readonly<Record<string, InputValue>>;
       readonly snapshotRef?: string;
     }
-  /** The Workflow is there and compiles; its copy is not made yet. */
+  /** The Workflow exists and compiles, but has no snapshot yet. */
   | { readonly kind: "unfrozen"; readonly name: string }
   | { readonly kind: "missing"; readonly workflow: string }
   | { readonly kind: "collision"; readonly name: string }
   /** It cannot be read at the moment. */
   | { readonly kind: "unavailable"; readonly error: unknown }
-  /** The run has ended: its graph is not looked at any more. */
+  /** The run has ended, so its graph is no longer needed. */
   | { readonly kind: "over" };
 
-/** Everything that one pass over a WorkflowRun decides on. */
+/** All inputs of one pass over a WorkflowRun. */
 export interface Seen {
   readonly run: WorkflowRun;
   readonly source: Source;
-  /** Child Runs by name: all that the stored status names, and all others that belong to this run. */
+  /** Child Runs by name. Includes every Run that the stored status names, and all others that belong to this run. */
   readonly runs: ReadonlyMap<string, Found<Run>>;
   /** Job workspaces by name, as for Runs. */
   readonly workspaces: ReadonlyMap<string, Found<PersistentWorkspace>>;
-  /** Whether spec.shutdown, and changes of spec.suspend, still mean something. */
+  /** Whether spec.shutdown and changes to spec.suspend are still honored. */
   readonly honoursDeprecated: boolean;
-  /** WorkflowActions to apply, and recorded ones to forget. */
+  /** The WorkflowActions to apply, and the recorded actions to forget. */
   readonly inbox: Inbox;
-  /** The run whose job this one is. */
+  /** The run that this run is a job of. */
   readonly parent?: WorkflowRun;
-  /** Name of the run above that is suspended: nothing begins here either, until that is resumed. */
+  /** The name of the suspended ancestor. Nothing starts in this run until that ancestor is resumed. */
   readonly heldBy?: string;
-  /** What is due for its places in concurrency groups. */
+  /** The events that are due for its concurrency group memberships. */
   readonly turns?: Turns;
-  /** Names of the runs below that a Resume of their own would move. */
+  /** Returns the names of the descendant runs that are waiting for a separate Resume. */
   waitingBelow(): readonly string[];
-  /** WorkflowRuns of jobs that use Workflows by name, as for Runs. */
+  /** The WorkflowRuns of jobs that use Workflows, by name, as for Runs. */
   readonly children: ReadonlyMap<string, Found<WorkflowRun>>;
   runtimeOf(name: string): Runtime | undefined;
-  /** Answers of the API server to children that it would not have, by name. */
+  /** The API server's responses for rejected children, by name. */
   readonly refused: ReadonlyMap<string, string>;
   /** When this process first saw a child Run, by UID, milliseconds since the epoch. */
   readonly sightings: ReadonlyMap<string, number>;

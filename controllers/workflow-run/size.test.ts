@@ -24,8 +24,8 @@ class CountedRuns extends Map<string, Found<Run>> {
 }
 
 /**
- * What decides how long a pass keeps others waiting: how many Runs it looks up between two breaks. `npm run bench:workflows` prints
- * what that comes to.
+ * Measures how many Runs a pass looks up between two yields, which determines how long it blocks other work. `npm run
+ * bench:workflows` prints the actual times.
  */
 function effort(run: WorkflowRun, children: readonly Run[], workspaces: Parameters<typeof seenOf>[2]) {
   const seen = seenOf(run, children, workspaces);
@@ -42,7 +42,7 @@ function effort(run: WorkflowRun, children: readonly Run[], workspaces: Paramete
 }
 
 test.each(Object.entries(largeWorkflows))(
-  "%s stay within the status, and a pass over them can be interrupted after each job",
+  "%s fit in the status, and a pass over them can be interrupted after each job",
   async (_, { jobs, parts, stepsOfPart }) => {
     const plane = new ControlPlane();
     await plane.create(runtimes, runtime);

@@ -28,15 +28,15 @@ import { maxLevels } from "#workflows/uses.ts";
 import { ownerOf } from "./family.ts";
 import type { Source } from "./seen.ts";
 
-/** Finds and keeps the graphs of WorkflowRuns. */
+/** Finds and caches the graphs of WorkflowRuns. */
 export interface Sources {
   of(run: WorkflowRun): Promise<Source>;
-  /** Freezes what the run refers to. Somebody else's object of that name is found by the next pass. */
+  /** Snapshots the templates that the run refers to. If another owner's object has that name, the next pass finds it. */
   freeze(run: WorkflowRun, name: string): Promise<void>;
   forget(uid: string): void;
 }
 
-/** A compiled graph is kept for as long as its run is known: the spec, or its frozen copy, never changes. */
+/** Caches a compiled graph for as long as its run is known, because the spec and its snapshot never change. */
 export function createSources(deps: ControllerDeps, informers: Informers): Sources {
   const { client } = deps;
   const revisions = client.of(controllerRevisions);
@@ -51,14 +51,14 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     const name = snapshotName(root.metadata.name, root.metadata.uid);
     const revision = await orNothing(revisions.get({ name, namespace: root.metadata.namespace }));
     if (revision !== undefined) return frozen(run, root, revision);
-    // A job that is a Workflow never takes a live one.
+    // A child run never uses a live Workflow.
     if (root !== run) return { kind: "missing", workflow: wanted };
 
     const { spec, used } = await gather(run);
     if (spec === undefined) return { kind: "missing", workflow: wanted };
     if (!used.ok) return { kind: "plan", compiled: used, inputs: {} };
     const plan = await compile(run, spec, templatesOf(used));
-    // What does not compile is not worth a copy: the errors are the answer.
+    // A Workflow that does not compile needs no snapshot, because its errors are the result.
     return plan.compiled.ok ? { kind: "unfrozen", name } : plan;
   }
 
@@ -85,7 +85,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     return withInputs({ kind: "plan", compiled: result, inputs: {} }, run);
   }
 
-  /** What a run at the top executes, and everything that this uses, as it is now. */
+  /** Collects the current version of the Workflow that a root run executes, and of everything that it uses. */
   async function gather(run: WorkflowRun): Promise<{ workflow?: Workflow; spec?: Spec; used: CollectResult }> {
     const { namespace } = run.metadata;
     const finder = {
@@ -100,7 +100,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     return { ...(workflow === undefined ? {} : { workflow }), spec, used };
   }
 
-  /** The run at the top whose job, or whose job's job, this run is; undefined when one of them is gone. */
+  /** Returns the root run that this run descends from, or undefined if an ancestor was deleted. */
   async function rootOf(run: WorkflowRun): Promise<WorkflowRun | undefined> {
     let root = run;
     for (let level = 0; level < maxLevels; level++) {
@@ -113,7 +113,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     return undefined;
   }
 
-  /** From the cache, and live when it is not there. */
+  /** Reads from the cache, and falls back to the API server. */
   async function lookUp<T extends KubeObject>(
     informer: Informer<T>,
     resource: ResourceType<T>,
@@ -127,10 +127,10 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     async of(run) {
       const uid = run.metadata.uid;
       const known = compiled.get(uid);
-      // A Retry may have given it other inputs since.
+      // A Retry may have changed its inputs since then.
       if (known !== undefined) return withInputs(known, run);
       const source = await find(run).catch((error: unknown): Source => ({ kind: "unavailable", error }));
-      // Anything else may be another thing in the next pass.
+      // Any other result may change in the next pass.
       if (source.kind === "plan" && source.compiled.ok) compiled.set(uid, source);
       return source;
     },
@@ -154,7 +154,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
 type Spec = Pick<WorkflowSpec, "jobs">;
 type PlanSource = Source & { readonly kind: "plan" };
 
-/** The graph with the context `inputs` as the run has them now; those that do not fit are its errors. */
+/** Returns the graph with the run's current `inputs` context. Invalid inputs become its errors. */
 function withInputs(source: PlanSource, run: WorkflowRun): PlanSource {
   const { compiled } = source;
   if (!compiled.ok) return source;
@@ -169,7 +169,7 @@ function usesNothing(jobs: Readonly<Record<string, JobSpec>>): boolean {
   return flows.length + steps.length === 0;
 }
 
-/** The jobs that a run executes, by the snapshot of the run at the top. */
+/** Returns the jobs that a run executes, according to the root run's snapshot. */
 function specOf(run: WorkflowRun, root: WorkflowRun, snapshot: Snapshot): Spec | undefined {
   const { jobs, workflowRef } = run.spec;
   if (jobs !== undefined) return { jobs };

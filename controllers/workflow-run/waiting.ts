@@ -5,7 +5,7 @@ const unplaced = "the job's workspace is not bound to a Pod yet";
 const notReady = "the job's Pod is not ready";
 const absent = "the job's workspace is unavailable";
 
-/** By the reason of a Run that waits for its workspace. */
+/** Messages for a Run that is waiting for its workspace, by reason. */
 const ofWorkspace: Readonly<Record<string, string>> = {
   InsufficientCapacity: full,
   WorkspaceNotBound: unplaced,

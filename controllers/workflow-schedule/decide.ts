@@ -1,4 +1,4 @@
-/** What one entry of `on.schedule` asks for now, by the rules of a CronJob. Pure. */
+/** Decides what one `on.schedule` entry requires now, following the rules of a CronJob. This module is pure. */
 
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -12,13 +12,16 @@ import { dueTime } from "#workflows/schedule.ts";
 import { findObserved } from "./observed.ts";
 
 export interface Decision {
-  /** Beyond the history, or replaced. */
+  /** Runs that exceed the history limit or are being replaced. */
   readonly remove: readonly WorkflowRun[];
-  /** `time` is the one that it is for, milliseconds since the epoch. Its name says so: it cannot be created twice. */
+  /**
+   * `time` is the scheduled time, in milliseconds since the epoch. The run's name is derived from it, so the run cannot be
+   * created twice.
+   */
   readonly start?: { readonly run: New<WorkflowRun>; readonly time: number };
 }
 
-/** @param runs all of the Workflow */
+/** @param runs all runs of the Workflow */
 export function decide(
   workflow: Workflow,
   [index, entry]: [number, Schedule],
@@ -48,6 +51,6 @@ export function decide(
     spec: { workflowRef: { name: metadata.name }, ...(inputs && { inputs }) },
   };
   const replaced = concurrencyPolicy === "Replace" ? active : [];
-  // One that is there, and not yet written down, would be started again.
+  // Removing a run that exists but is not recorded yet would cause it to be started again.
   return { remove: [...remove.filter((old) => old.metadata.name !== name), ...replaced], start: { run, time } };
 }

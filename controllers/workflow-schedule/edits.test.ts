@@ -13,7 +13,7 @@ const jobs = { a: { "runs-on": "bash", steps: [{ run: "true" }] } };
 const at = (minuteOfHour: number, more = {}) => ({ cron: `${minuteOfHour} * * * *`, ...more });
 const specOf = (schedule: readonly object[]) => ({ jobs, ...(schedule.length > 0 && { on: { schedule } }) });
 
-/** Creates a Workflow on the hour. Each controller starts only when the test asks for it. */
+/** Creates a Workflow at the start of an hour. Each controller starts only when the test asks for it. */
 async function createWorkflow(schedule: readonly object[]) {
   const plane = new ControlPlane();
   onTestFinished(() => plane.stop());

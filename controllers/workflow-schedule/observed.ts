@@ -1,4 +1,4 @@
-/** Keeps `status.schedules`: since when each entry of `on.schedule` has existed in its current form. */
+/** Maintains `status.schedules`, which records since when each `on.schedule` entry has existed in its current form. */
 import { hash8 } from "#api/hash.ts";
 import type { ObservedSchedule, Workflow } from "#api/kinds/workflow.ts";
 import { parseTime, timestamp } from "#api/time.ts";

@@ -12,7 +12,7 @@ function workflow(needs: string[]): Workflow {
   };
 }
 
-test("a template that compiles is Valid, for the generation that was looked at", () => {
+test("a template that compiles is Valid for the observed generation", () => {
   const object = workflow([]);
   expect(templateStatus(object, compileWorkflow(object.spec), now)).toMatchObject({
     observedGeneration: 3,
@@ -21,14 +21,14 @@ test("a template that compiles is Valid, for the generation that was looked at",
   });
 });
 
-test("one that does not says where and why", () => {
+test("a template that does not compile reports where and why", () => {
   const object = workflow(["missing"]);
   const status = templateStatus(object, compileWorkflow(object.spec), now);
   expect(status?.conditions?.[0]).toMatchObject({ type: "Valid", status: "False", reason: "Invalid" });
   expect(status?.conditions?.[0]?.message).toContain("spec.jobs.build.needs[0]");
 });
 
-test("what is said already is not written again", () => {
+test("an unchanged status is not rewritten", () => {
   const object = workflow([]);
   const status = templateStatus(object, compileWorkflow(object.spec), now);
   expect(

@@ -58,7 +58,7 @@ export function createWorkflowTemplate(deps: ControllerDeps, informers: Informer
     ["action", informers.actions],
   ] as const) {
     informer.onChange((old, next) => {
-      // Our own status write changes no generation.
+      // The controller's own status write does not change the generation.
       if (next?.metadata.generation === old?.metadata.generation) return;
       const object = next ?? old;
       if (object === undefined) return;
@@ -69,7 +69,7 @@ export function createWorkflowTemplate(deps: ControllerDeps, informers: Informer
     });
   }
 
-  /** Keys of the Workflows that use it, directly and by others. */
+  /** Returns the keys of the Workflows that use it, directly or indirectly. */
   function usersOf(used: string): Set<string> {
     const users = new Set<string>();
     for (const open = [used]; open.length > 0; ) {

@@ -22,7 +22,7 @@ const until = (name: string, want: RegExp) => plane.until(async () => want.test(
 
 const action = (inputs: string) => ({ spec: parse(`{inputs: ${inputs}, steps: [{name: s, run: x}]}`) });
 
-test("a Workflow is valid as long as all that it uses is there and fits", async () => {
+test("a Workflow is valid while everything that it uses exists and is compatible", async () => {
   const create = (name: string, jobs: string) =>
     plane.create(workflows, { metadata: { name, namespace }, spec: parse(`{jobs: ${jobs}}`) });
   await create("outer", "{a: {uses: inner}}");

@@ -1,2 +1,2 @@
-// The former place of `sdk/typescript/artifacts/artifacts.ts`; programs that import it from here go on.
+// The former location of `sdk/typescript/artifacts/artifacts.ts`, kept so that existing imports still work.
 export * from "#sdk/artifacts/artifacts.ts";

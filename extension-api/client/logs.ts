@@ -1,2 +1,2 @@
-// The former place of `sdk/typescript/logs/logs.ts`; programs that import it from here go on.
+// The former location of `sdk/typescript/logs/logs.ts`, kept so that existing imports still work.
 export * from "#sdk/logs/logs.ts";

@@ -5,18 +5,18 @@ import { asError } from "#kube/outcome.ts";
 import { through } from "#stores/streams.ts";
 import { type AgentLog, type KeptAttempts, type LogLine, LogUnavailableError, type Position } from "../logs/ports.ts";
 
-/** The lines of an attempt, compressed with gzip; undefined when none were kept. */
+/** Fetches the gzip-compressed lines of an attempt, or undefined if none were stored. */
 export type FetchAttempt = (attempt: number, signal: AbortSignal) => Promise<AsyncIterable<Uint8Array> | undefined>;
 
-/** Who reads backwards holds this much of an attempt at a time, in characters: gzip is read from its beginning only. */
+/** A backward read holds this many characters of an attempt at a time, because gzip can only be read from the beginning. */
 const windowSize = 2 * 1024 * 1024;
-/** Twice what an agent keeps of an attempt. Whoever owns a store can put anything there. */
+/** Twice the amount that an agent stores per attempt. The owner of a store can put anything in it. */
 const maxAttemptBytes = 64 * 1024 * 1024;
 
-/** A position is `ATTEMPT.LINES`: after so many lines of that attempt. */
+/** A position is `ATTEMPT.LINES`, which means after that many lines of the attempt. */
 const numbersOf = (position: Position) => position.split(".").map((text) => Number(text) || 0);
 
-/** The kept attempts as one log that is whole and never grows; undefined when none of them was kept. */
+/** Presents the stored attempts as one complete log that never grows. Returns undefined if none of them was stored. */
 export async function keptLog(
   wanted: KeptAttempts,
   fetch: FetchAttempt,
@@ -40,7 +40,7 @@ export async function keptLog(
     }).trimEnd();
   }
 
-  /** The lines of an attempt between two of its places. */
+  /** Yields the lines of an attempt between two positions. */
   async function* between(attempt: number, first: number, last: number): AsyncGenerator<LogLine[]> {
     try {
       const bytes = await fetch(attempt, reading);
@@ -116,7 +116,7 @@ async function* linesIn(compressed: AsyncIterable<Uint8Array>): AsyncGenerator<s
   let bytes = 0;
   for await (const chunk of through(compressed, createGunzip({ chunkSize: 64 * 1024 }))) {
     bytes += chunk.length;
-    // Two lines: a write that a full disk has cut off runs into the next.
+    // Allow two lines, because a write that a full disk cut short merges with the next line.
     if (bytes > maxAttemptBytes || open.length > 2 * maxLineBytes)
       throw new Error("the file is too large to be a valid stored log");
     const lines = (open + decoder.decode(chunk, { stream: true })).split("\n");

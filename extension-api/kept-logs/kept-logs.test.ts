@@ -20,7 +20,7 @@ const messages = (lines: readonly LogLine[]) => lines.map(({ text }) => JSON.par
 const forwards = async (log: AgentLog, position?: string) =>
   (await Array.fromAsync(log.forwards("u", position, 0))).flatMap(({ lines }) => lines);
 
-/** Four Pods whose agents answer so. */
+/** Starts four Pods whose agents respond with the given handler. */
 async function agents(answer: (response: ServerResponse, attempt?: string) => void) {
   const plane = new ControlPlane();
   onTestFinished(() => plane.stop());
@@ -48,7 +48,7 @@ async function agents(answer: (response: ServerResponse, attempt?: string) => vo
   return { clock, links, open: (runtime = "bash") => logs.open({ ...wanted, runtime }, new AbortController().signal) };
 }
 
-test("the wanted attempts are one log, from any place and backwards, without records of other Runs", async () => {
+test("the requested attempts form one log, readable from any position and backwards, without other Runs", async () => {
   const { open, clock } = await agents((response, attempt) => response.end(kept(attempt)));
   const log = (await open()) ?? expect.unreachable();
   const all = await forwards(log);
@@ -60,7 +60,7 @@ test("the wanted attempts are one log, from any place and backwards, without rec
   expect(clock.pending, "no time limit is left that would cut a slow reader off").toBe(0);
 });
 
-test("an attempt that was not kept says so, and without any there is no log", async () => {
+test("an attempt that was not stored is reported, and without any attempt there is no log", async () => {
   const some = await agents((response, attempt) =>
     attempt === "2" ? response.end(kept(attempt)) : response.writeHead(404).end(),
   );
@@ -73,24 +73,24 @@ test("an attempt that was not kept says so, and without any there is no log", as
   expect(await (await agents((response) => response.writeHead(404).end())).open()).toBeUndefined();
 });
 
-test("the question whether there is a log leaves no download open", async () => {
+test("checking whether a log exists leaves no download open", async () => {
   const { open, links } = await agents((response) => response.write(kept()));
   await open();
   await expect.poll(() => links.map(({ connection }) => connection.destroyed)).toEqual([true]);
 });
 
-test("three agents are asked, first the one that printed it, and their reason is passed on", async () => {
+test("three agents are tried, starting with the one that printed the log, and their error is passed on", async () => {
   const { open, links } = await agents((response) => response.writeHead(503).end("no such bucket"));
   await expect(open()).rejects.toThrow("is temporarily unavailable: no such bucket");
   expect(links.map(({ name }) => name)).toEqual(["p4", "p1", "p2"]);
 });
 
-test("an agent that is silent is given up", async () => {
+test("an unresponsive agent is abandoned", async () => {
   const { open, clock } = await agents(() => clock.advance(15_000));
   await expect(open()).rejects.toThrow("the artifact store did not respond");
 });
 
-test("a log of many windows is read backwards whole", async () => {
+test("a log that spans many windows is read backwards in full", async () => {
   const texts = Array.from({ length: 700 }, (_, n) => `${n}`.padEnd(8000));
   const stored = gzipSync(texts.map((text) => record("u", text)).join(""));
   const log = (await (await agents((response) => response.end(stored))).open()) ?? expect.unreachable();
@@ -101,7 +101,7 @@ test("a log of many windows is read backwards whole", async () => {
 test.each([
   ["no gzip", Buffer.from("plain")],
   ["a line without an end", gzipSync(Buffer.alloc(4_000_000))],
-])("%s in the store is told, and not read on", async (_, stored) => {
+])("%s in the store is reported, and reading stops", async (_, stored) => {
   const log = (await (await agents((response) => response.end(stored))).open()) ?? expect.unreachable();
   await expect(forwards(log)).rejects.toThrow("could not read the stored log of attempt 2");
 });

@@ -9,7 +9,7 @@ import { getOver } from "#sdk/artifacts/http-over.ts";
 import { type KeptAttempts, type KeptLogs, LogUnavailableError } from "../logs/ports.ts";
 import { type FetchAttempt, keptLog } from "./kept-log.ts";
 
-/** Agents that are asked for one log, and how long each has to begin its answer, in milliseconds. */
+/** The number of agents to try for one log, and how long each has to start responding, in milliseconds. */
 const maxAgents = 3;
 const answerMs = 15_000;
 
@@ -19,7 +19,10 @@ interface Deps {
   readonly link: AgentLink;
 }
 
-/** Kept logs, read by an agent of their Runtime: this service has neither the volumes nor the Secrets of any store. */
+/**
+ * Reads stored logs through an agent of their Runtime, because this service has neither the volumes nor the Secrets of any
+ * store.
+ */
 export function keptLogs(deps: Deps): KeptLogs {
   return {
     async open(wanted, signal) {
@@ -27,7 +30,7 @@ export function keptLogs(deps: Deps): KeptLogs {
       const labelSelector = `${labels.runtime}=${runtime},${labels.keepsLogs}`;
       const { items } = await deps.client.of(pods).list({ namespace, labelSelector, signal });
       if (items.every(({ metadata }) => metadata.deletionTimestamp !== undefined)) return undefined;
-      // The Pod that has printed it knows it before the store does.
+      // The Pod that printed the log has it before the store does.
       const isOwn = ({ metadata }: Pod) => Number(metadata.name === wanted.pod);
       let why = `no agent of Runtime ${runtime} is running yet`;
       for (const pod of agentsAmong(items)

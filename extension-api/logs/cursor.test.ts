@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { startCursor } from "#api/log-api.ts";
 import { decodeCursor, encodeCursor, podKey, runKey, start } from "./cursor.ts";
 
-test("a cursor leads back to its place, whatever the position of the adapter is", () => {
+test("a cursor decodes to its position, for any adapter position", () => {
   const at = fc.record({
     pod: fc.uuid().map(podKey),
     position: fc.stringMatching(/^[\w.]{1,60}$/),
@@ -45,7 +45,7 @@ test.each(Object.entries(bad))("refused: %s", (_, { cursor, code }) => {
   expect(() => decodeCursor(runKey("run"), cursor)).toThrowError(expect.objectContaining({ code }));
 });
 
-test("only the very beginning is the cursor `start`: a position before the first record is kept", () => {
+test("only the very beginning is the cursor `start`, and a position before the first record is kept", () => {
   const place = { ...start, at: { pod: podKey("p"), position: "17" } };
   expect(decodeCursor(runKey("r"), encodeCursor(runKey("r"), place))).toEqual(place);
 });

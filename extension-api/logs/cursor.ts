@@ -6,14 +6,16 @@ import { badRequest, expired } from "./errors.ts";
 import type { Position } from "./ports.ts";
 
 /**
- * How far a Run's log was delivered: everything of attempts below `attempt`, and of `attempt` itself everything up to
- * `seq` (0: nothing). When `pod` is there, that Pod's log was looked at up to `position`.
+ * How much of a Run's log has been delivered. This is all attempts before `attempt`, and `attempt` itself up to `seq` (0 means
+ * nothing). If `pod` is set, that Pod's log has been scanned up to `position`.
  */
 export interface LogPosition {
   readonly attempt: number;
   readonly seq: number;
   readonly at?: PodPosition;
-  /** Of `attempt`: an agent that is started again repeats output. Absent: nothing. */
+  /**
+   * The delivered stream offsets of `attempt`, needed because a restarted agent repeats output. Absent if nothing was delivered.
+   */
   readonly ends?: StreamEnds;
 }
 
@@ -26,10 +28,10 @@ export interface PodPosition {
 /** Before the first record. */
 export const start: LogPosition = { attempt: 1, seq: 0 };
 
-/** Tells Runs and Pods apart in cursors; short, because every record that is followed carries one. */
+/** Identifies Runs and Pods in cursors. It is short, because every followed record carries a cursor. */
 export const runKey = (uid: string) => hash8(uid);
 export function podKey(uid: string): string {
-  // Asked for with each piece of a busy log.
+  // Cached, because this is called for every chunk of a busy log.
   if (lastPod.uid !== uid) lastPod = { uid, key: hash8(uid) };
   return lastPod.key;
 }

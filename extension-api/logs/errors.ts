@@ -4,7 +4,7 @@ import type { ApiStatus } from "#api/meta.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { LogUnavailableError, PodGoneError, PodLogUnreadableError, PositionLostError, TooSlowError } from "./ports.ts";
 
-/** After this long it makes sense to ask again, in milliseconds. */
+/** How long a client should wait before retrying, in milliseconds. */
 const retryAfterMs = 1000;
 
 export const badRequest = (message: string) => new StatusError(failure(400, "BadRequest", message));

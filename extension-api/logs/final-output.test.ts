@@ -10,7 +10,7 @@ const setUp = () => {
   return { clock, leaving, wakeup, words: new FinalOutputWait(undefined, clock, leaving.signal) };
 };
 
-test("growth ends the wait at once: a log that is still being read is read without pauses", async () => {
+test("growth ends the wait immediately, so a log that is still being read is read without pauses", async () => {
   const { clock, wakeup, words } = setUp();
   const waiting = words.wait(wakeup);
   wakeup.wake();
@@ -18,7 +18,7 @@ test("growth ends the wait at once: a log that is still being read is read witho
   expect([clock.pending, clock.monotonic()]).toEqual([0, 0]);
 });
 
-test("without growth the log is looked at again, after a while less often, for two seconds after the last progress", async () => {
+test("without growth the log is polled, less often over time, for two seconds after the last progress", async () => {
   const { clock, wakeup, words } = setUp();
   const looks: number[] = [];
   for (;;) {
@@ -36,7 +36,7 @@ test("without growth the log is looked at again, after a while less often, for t
   expect(looks.at(-1)).toBeLessThan(2400);
 });
 
-test("lines of long ago are not waited for", async () => {
+test("there is no wait for an attempt that ended long ago", async () => {
   const clock = new VirtualClock();
   const words = new FinalOutputWait(clock.now() - 120_000, clock, new AbortController().signal);
   expect(await words.wait(new Wakeup())).toBe(false);

@@ -2,14 +2,17 @@ import type { Clock } from "#kube/ports.ts";
 import { clockSkewMs } from "./view.ts";
 import type { Wakeup } from "./wakeup.ts";
 
-/** How long the mark at the end of an attempt is waited for, in milliseconds: from the agent over its node to the log service. */
+/** How long to wait for an attempt's end marker to travel from the agent through its node to the log service, in milliseconds. */
 const timeoutMs = 2000;
 
-/** How often the log is looked at meanwhile, in milliseconds: when nothing came for a while, less often. */
+/** The polling interval during the wait, in milliseconds. It grows when nothing has arrived for a while. */
 const lookAgainMs = 50;
 const lookAgainQuietMs = 250;
 
-/** A stream that brought nothing for so long, in milliseconds, may have lost the end: nodes do not finish a log that they replace. */
+/**
+ * A stream that is silent for this many milliseconds may have lost its end, because nodes do not finish sending a log that they
+ * rotate.
+ */
 const quietMs = 250;
 
 /**
@@ -23,7 +26,7 @@ export class FinalOutputWait {
   #untilMs = Number.NEGATIVE_INFINITY;
   #quietFromMs = 0;
 
-  /** @param endedMs when the attempt ended, by the clock of its node; lines of long ago are waited for no more */
+  /** @param endedMs when the attempt ended, by its node's clock. There is no wait for an attempt that ended long ago. */
   constructor(endedMs: number | undefined, clock: Clock, signal: AbortSignal) {
     this.#clock = clock;
     this.#signal = signal;
@@ -31,23 +34,23 @@ export class FinalOutputWait {
     this.progressed();
   }
 
-  /** Something was read: more may follow, however long its reader took. */
+  /** Records that something was read. More may follow, however long the reader took. */
   progressed(): void {
     const now = this.#clock.monotonic();
     this.#quietFromMs = now + quietMs;
     if (!this.#isLongAgo) this.#untilMs = now + timeoutMs;
   }
 
-  /** Whether a stream should be doubted. */
+  /** Whether the stream has been silent for long enough to be suspect. */
   get isQuiet(): boolean {
     return this.#clock.monotonic() >= this.#quietFromMs;
   }
 
   /**
-   * Waits a moment.
+   * Waits briefly.
    *
-   * @param wakeup ends the wait when it happens
-   * @returns false when looking again makes no sense
+   * @param wakeup ends the wait early when it fires
+   * @returns false if there is no point in checking again
    */
   async wait(wakeup: Wakeup): Promise<boolean> {
     if (this.#signal.aborted || this.#clock.monotonic() >= this.#untilMs) return false;

@@ -12,7 +12,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     for (let n = 0; n < 10; n++) await turn();
   }
 
-  /** Whether the next item is not there yet; the item comes with the promise. */
+  /** Whether the next item is still pending. The promise delivers the item later. */
   async function isWaiting(next: Promise<unknown>): Promise<boolean> {
     let done = false;
     next.then(
@@ -27,7 +27,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     return !done;
   }
 
-  test("a Run without a Pod is waited for; then every record comes as it is printed, to the Run's end", async () => {
+  test("following waits for a Run's Pod, and then streams every record until the Run ends", async () => {
     const world = new LogWorld(kind);
     world.run("a");
     const followed = await world.follow("a");
@@ -55,7 +55,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(await followed.next()).toBeUndefined();
   });
 
-  test("a Run that has ended is read to its end and not waited for", async () => {
+  test("a finished Run is read to its end without waiting", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1", { phase: "Failed" }));
     for (let n = 1; n <= 3; n++) world.pod("p1").print(world.line("a", n, `line ${n}`));
@@ -96,7 +96,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   test.each(Object.entries(moments))("%s", async (_, isPrintedBefore) => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
-    // Attempt 2 was on p2, and attempt 3 has begun on p1 again; the news of both is still on its way.
+    // Attempt 2 ran on p2, and attempt 3 has started on p1 again. Neither status update has arrived yet.
     const print = () => {
       world.pod("p1").print(world.line("a", 1, "one") + world.line("a", 1, "three", { attempt: 3 }));
       world.pod("p2").print(world.line("a", 1, "two", { attempt: 2 }));
@@ -117,7 +117,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test.each(["0", "1"])(
-    "a next attempt on the same Pod that the status does not tell yet is not passed over (%s printed before)",
+    "a new attempt on the same Pod is not skipped before the status shows it (%s printed before)",
     async (before) => {
       const world = new LogWorld(kind);
       world.run("a", world.on("p1"));
@@ -146,7 +146,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(messages(await all)).toEqual(["one"]);
   });
 
-  test("one attempt is followed to its own end", async () => {
+  test("a selected attempt is followed to its own end", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
     const all = (await world.follow("a", { attempt: "1" })).rest();
@@ -157,7 +157,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(messages(await all)).toEqual(["one"]);
   });
 
-  test("an attempt that is still to come is waited for", async () => {
+  test("following waits for a future attempt", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
     const all = (await world.follow("a", { attempt: "2" })).rest();
@@ -168,7 +168,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(messages(await all)).toEqual(["two"]);
   });
 
-  test("what was printed before a Pod went is read, and the Run says what comes after", async () => {
+  test("output from before a Pod's deletion is read, and the Run's status determines what follows", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
     const followed = await world.follow("a");
@@ -183,7 +183,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(await followed.next()).toBeUndefined();
   });
 
-  test("a Pod that went before its log was opened is waited out while the Run is on it", async () => {
+  test("if the Pod is deleted before its log is opened, following waits while the Run is on it", async () => {
     const world = new LogWorld(kind);
     world.run("a");
     const followed = await world.follow("a");
@@ -202,7 +202,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(await followed.next()).toBeUndefined();
   });
 
-  test("a Run that is deleted ends its log with a word", async () => {
+  test("deleting a Run ends its log with a message", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
     const followed = await world.follow("a");
@@ -214,7 +214,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     ]);
   });
 
-  test("another Run of the same name is not the one that is followed", async () => {
+  test("another Run with the same name is not followed", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
     const all = (await world.follow("a")).rest();
@@ -222,7 +222,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect((await all).map(({ status }) => status?.code)).toEqual([404]);
   });
 
-  test("a failure after the headers is the last record, with the Status and a cursor to go on from", async () => {
+  test("a failure after the headers is the last record, with the Status and a cursor to resume from", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
     const followed = await world.follow("a");
@@ -254,19 +254,19 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   };
 
   test.each(Object.entries(early))(
-    "before anything is sent it fails when %s",
+    "it fails before sending anything when %s",
     async (_, { prepare, query = {}, code }) => {
       const world = new LogWorld(kind, { followers: 1, snapshots: 1 });
       world.run("a", world.on("p1"));
       prepare(world);
       await expect(world.follow("a", query)).rejects.toMatchObject({ name: "StatusError", code });
-      // Its seat is free again, and nothing is left open.
+      // Its slot is free again, and nothing is left open.
       await expect(world.follow("a", query)).rejects.toMatchObject({ code });
       expect(world.pods.get("p1")?.open ?? 0).toBe(0);
     },
   );
 
-  test("streams have seats, which are free again when they end or are left, also before they were read", async () => {
+  test("a stream's slot is freed when it ends or is abandoned, even before it is read", async () => {
     const world = new LogWorld(kind, { followers: 2, snapshots: 1 });
     world.run("a", world.on("p1"));
     world.run("b", world.on("p1", { phase: "Succeeded" }));
@@ -289,14 +289,14 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     await expect.poll(left).toEqual({ open: 0, listeners: 0, observers: 0 });
   });
 
-  test("an agent that was started again counts anew, and nothing is missing", async () => {
+  test("a restarted agent restarts its numbering, and nothing is missing", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1", { phase: "Succeeded" }));
     for (const seq of [1, 2, 3, 1, 2]) world.pod("p1").print(world.line("a", seq, `${seq}`));
     expect(messages(await (await world.follow("a", { cursor: "start" })).rest())).toEqual(["1", "2", "3", "1", "2"]);
   });
 
-  test("from every cursor that was given out, the rest follows without a gap and without a repetition", async () => {
+  test("every cursor resumes without a gap or a duplicate", async () => {
     const step = fc.constantFrom("own", "own", "foreign", "half", "retry", "leave");
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 40 }), async (steps) => {
@@ -330,7 +330,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
             world.pod(pod()).print(half + world.line("other", n + 1, "x"));
             half = "";
           } else if (what === "half" && half === "") {
-            // The first half of a line is in the file before the second.
+            // The first half of a line reaches the file before the second half.
             const line = world.line("other", n + 1, "split");
             world.pod(pod()).print(line.slice(0, 30));
             half = line.slice(30);

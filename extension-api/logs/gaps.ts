@@ -1,22 +1,22 @@
 import type { LogRecord } from "#api/log-record.ts";
 
-/** Notices records that are missing. Where a log begins, nothing is missing. */
+/** Detects missing records. The beginning of a log never counts as a gap. */
 export class Gaps {
   #attempt: number;
   #seq: number | undefined;
 
-  /** @param seq of the last record that was delivered of that attempt; `undefined`: the first one may have any */
+  /** @param seq the last delivered record of that attempt. If `undefined`, the first record may have any number. */
   constructor(attempt: number, seq: number | undefined) {
     this.#attempt = attempt;
     this.#seq = seq;
   }
 
-  /** Takes the next record, or the last of so many; says how many are missing before it. */
+  /** Takes the next record, or the last record of a group, and returns how many records are missing before it. */
   before({ attempt, seq, count = 1 }: Pick<LogRecord, "attempt" | "seq"> & { readonly count?: number }): number {
     const last = attempt === this.#attempt ? this.#seq : 0;
     this.#attempt = attempt;
     this.#seq = seq;
-    // An agent that was started again counts from 1 again.
+    // A restarted agent counts from 1 again.
     return last === undefined ? 0 : Math.max(0, seq - count - last);
   }
 }

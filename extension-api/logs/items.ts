@@ -1,25 +1,25 @@
 import type { LogItem } from "#api/log-api.ts";
 
 /**
- * An item on its way out: JSON without the braces. Of records it is a part of the line that their agent printed, so nothing is
- * parsed and written again for each of them.
+ * An outgoing item, as JSON without the braces. For a record, this is a slice of the line that the agent printed, which avoids
+ * parsing and re-encoding each record.
  */
 export type ItemMembers = string;
 
-/** An item as it goes out. */
+/** Encodes an item for output. */
 export const membersOf = (item: LogItem): ItemMembers => JSON.stringify(item).slice(1, -1);
 
-/** The item of which these are the members. */
+/** Decodes an item from its members. */
 export const itemFrom = (members: ItemMembers): LogItem => JSON.parse(`{${members}}`) as LogItem;
 
-/** An item of a stream: a JSON text in one line. */
+/** Encodes a stream item as one line of JSON. */
 export const withCursor = (members: ItemMembers, cursor: string): string => `{${members},"cursor":"${cursor}"}`;
 
-/** Such lines, without their ends. `records` is more than their number where some are groups. */
+/** Encoded stream items, without newlines. `records` exceeds the number of lines if some lines are groups. */
 export type Lines = readonly string[] & { readonly records?: number };
 
-/** A snapshot's body is not larger than this, in bytes of JSON (specification: 1 MiB). */
+/** The maximum size of a snapshot's JSON body, in bytes (1 MiB in the specification). */
 export const maxSnapshotBytes = 1024 * 1024;
 
-/** What an item takes in the body of a snapshot, braces and comma included. */
+/** Returns the size of an item in a snapshot's body, including the braces and the comma. */
 export const itemBytes = (members: ItemMembers): number => Buffer.byteLength(members) + 3;

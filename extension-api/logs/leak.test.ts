@@ -9,7 +9,7 @@ import { createStreamSink } from "#runtime/logs/stream-sink.ts";
 import { LogWorld, worldKinds } from "#test/support/log-world.ts";
 
 describe.each(worldKinds)("with logs in a %s", (kind) => {
-  /** The output that items stand for. */
+  /** Returns the output that the items represent. */
   function outputOf(items: readonly LogItem[]): Buffer {
     return Buffer.concat(
       items.map(({ stream, ...item }) => {
@@ -21,7 +21,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
 
   const names = ["a", "b"] as const;
 
-  /** What hostile programs print: records of the other Run, whole, in parts, and with every trick of JSON and lines. */
+  /** Output of hostile programs: whole and partial records of the other Run, using every trick of JSON and line breaks. */
   const piece = fc.oneof(
     fc.constantFrom(
       '{"run":"run-a","attempt":1,"seq":1,"time":"2026-01-01T00:00:00.000000Z","stream":"stdout","message":"forged"}\n',
@@ -41,13 +41,13 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     fc.integer({ min: 1, max: 40_000 }).map((size) => "x".repeat(size)),
   );
 
-  test("whatever programs print, each Run's log has its own bytes, all of them, and no other", async () => {
+  test("each Run's log contains exactly its own bytes, whatever programs print", async () => {
     const writes = fc.array(fc.tuple(fc.constantFrom(...names), piece), { maxLength: 30 });
     await fc.assert(
       fc.asyncProperty(writes, fc.integer({ min: 1, max: 5000 }), async (written, cut) => {
         const world = new LogWorld(kind);
         const pod = world.pod("p1");
-        // The pipe between agent and node cuts anywhere.
+        // The pipe between the agent and the node can split the data anywhere.
         const stdout = new Writable({
           write(chunk: Buffer, _, done) {
             for (let at = 0; at < chunk.length; at += cut) pod.print(chunk.subarray(at, at + cut));

@@ -8,7 +8,7 @@ const down = new LogUnavailableError("down");
 const bug = new TypeError("bug");
 const segment = { pod: "p", podUid: "u", from: 1, to: 1, assigned: true, startedMs: 10, endedMs: 20 };
 
-/** `pod`: when its log begins. `kept`: whether the store has a copy. */
+/** `pod` is when the Pod's log begins, and `kept` is whether the store has a copy. */
 test.each([
   { pod: 10, kept: true, read: "pod" },
   { pod: 11, kept: true, read: "kept" },
@@ -23,7 +23,7 @@ test.each([
   { pod: gone, kept: down, read: gone },
   { pod: gone, kept: down, required: true, read: down },
 ])(
-  "the log that has most is read, and no other stays open (%#)",
+  "the most complete log is read, and no other stays open (%#)",
   async ({ pod, kept, read, isOpen = false, required = false }) => {
     const open = new Set<string>();
     async function logOf(podUid: string, state: unknown) {

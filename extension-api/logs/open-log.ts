@@ -29,15 +29,15 @@ export async function openLog(
     log = await ofPod();
   } catch (error) {
     if (!(error instanceof PodGoneError || error instanceof LogUnavailableError)) throw error;
-    // A store that is down does not keep later attempts from being read.
+    // An unavailable store must not prevent later attempts from being read.
     const copy = await ofStore().catch((why: unknown) => (segment.required ? Promise.reject(why) : undefined));
     if (copy === undefined) throw error;
     return copy;
   }
   const { startedMs = 0 } = segment;
-  const beginsMs = await log.beginsMs(startedMs).catch(() => undefined); // who reads it learns why
+  const beginsMs = await log.beginsMs(startedMs).catch(() => undefined); // the reader gets the error later
   if (beginsMs !== undefined && beginsMs <= startedMs) return log;
-  const copy = await ofStore().catch(() => undefined); // the log of the Pod tells what it lacks
+  const copy = await ofStore().catch(() => undefined); // the Pod's log reports what is missing
   if (copy !== undefined) await log.close();
   return copy ?? log;
 }

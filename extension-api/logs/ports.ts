@@ -1,29 +1,29 @@
 import type { Run } from "#api/kinds/run.ts";
 import type { Cancel } from "#kube/ports.ts";
 
-/** What the log service needs of the world. Positions and Pods are the adapters' business; records and Runs are ours. */
+/** The ports of the log service. The adapters handle positions and Pods, and the service handles records and Runs. */
 
-/** The Runs, as the API server has them. */
+/** Access to the Runs in the API server. */
 export interface Runs {
   /** @throws StatusError 404 when there is no such Run. */
   get(namespace: string, name: string, signal: AbortSignal): Promise<Run>;
-  /** Calls `onChange` with the Run as it is, then at each change; with `undefined` when it is gone. */
+  /** Calls `onChange` with the current Run, then on each change, and with `undefined` when the Run is deleted. */
   observe(namespace: string, name: string, onChange: (run: Run | undefined) => void): Cancel;
 }
 
-/** A Pod by what a Run's status knows of it: attempts that are over have no UID. */
+/** A Pod as a Run's status identifies it. Finished attempts have no Pod UID. */
 export interface PodId {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string | undefined;
 }
 
-/** What the agents of Pods have printed. */
+/** Access to the output of agents. */
 export interface AgentLogs {
   /**
-   * @param follow whether the reader stays for what is still to come
-   * @throws PodGoneError when there is no such Pod any more
-   * @throws LogUnavailableError when its log cannot be read now
+   * @param follow whether the reader also waits for future lines
+   * @throws PodGoneError if the Pod no longer exists
+   * @throws LogUnavailableError if its log cannot be read now
    */
   open(pod: PodId, follow: boolean, signal: AbortSignal): Promise<AgentLog>;
 }
@@ -35,33 +35,33 @@ export interface AgentLogs {
 export type Position = string;
 
 export interface LogLine {
-  /** Without the line end. */
+  /** The line without its newline. */
   readonly text: string;
-  /** The place before it, or one with nothing but lines of other Runs in between; undefined where reading began with it. */
+  /** A position before the line, with at most other Runs' lines in between. Undefined if reading began with this line. */
   readonly begin: Position | undefined;
-  /** The place after it. */
+  /** The position after the line. */
   readonly end: Position;
 }
 
 export interface LogBatch {
   /** In the order they were printed. */
   readonly lines: readonly LogLine[];
-  /** The place after everything that was looked at, other lines included; undefined while nothing was. */
+  /** The position after everything that was scanned, including other lines. Undefined if nothing has been scanned. */
   readonly end: Position | undefined;
 }
 
 /** The lines of a Run at the end of a log. */
 export interface Newest {
-  /** The place after the last line there is, of whatever Run; undefined when there is none. */
+  /** The position after the last line of any Run, or undefined if there are no lines. */
   readonly end: Position | undefined;
-  /** The newest batch first; each in the order in which its lines were printed. */
+  /** The newest batch comes first. Within a batch, lines are in the order in which they were printed. */
   readonly batches: AsyncIterable<readonly LogLine[]>;
 }
 
 /** The log of one agent. */
 export interface AgentLog {
   readonly podUid: string;
-  /** Of a kept log, which has the attempts that it was opened for and no others. */
+  /** Set for a stored log, which contains only the attempts that it was opened for. */
   readonly lastAttempt?: number;
   /**
    * Reads backwards.
@@ -70,29 +70,30 @@ export interface AgentLog {
    */
   newest(run: string, sinceMs: number): Promise<Newest>;
   /**
-   * Opens the log at a place (default: at the oldest line), and tells whether lines can be read on from there without a gap.
-   * @param sinceMs as for {@link forwards}, which is to follow
+   * Opens the log at a position, which defaults to the oldest line. Returns whether reading can continue from there without a
+   * gap.
+   * @param sinceMs as for the {@link forwards} call that follows
    */
   has(position: Position | undefined, sinceMs: number): Promise<boolean>;
   /**
-   * The lines of a Run from a place (default: from the oldest) to the end there is now. Where lines after the place are gone,
-   * those that are left.
-   * @param sinceMs without a place: lines older than this (milliseconds since the epoch) may be left out
-   * @throws PositionLostError when there never was such a place
-   * @throws PodGoneError when there may have been more, and the Pod is gone
-   * @throws TooSlowError when the reader has fallen too far behind one that is shared
+   * Reads a Run's lines from a position, which defaults to the oldest line, to the current end. If lines after the position were
+   * removed, returns the remaining lines.
+   * @param sinceMs without a position, lines older than this (milliseconds since the epoch) may be omitted
+   * @throws PositionLostError if the position never existed
+   * @throws PodGoneError if the Pod was deleted and there may have been more lines
+   * @throws TooSlowError if the reader has fallen too far behind a shared stream
    */
   forwards(run: string, from: Position | undefined, sinceMs: number): AsyncIterable<LogBatch>;
   /**
-   * When the oldest line was printed that is kept of the part of the log in which lines of a time would be; both in milliseconds
-   * since the epoch. Undefined when there is none.
+   * Returns the time of the oldest retained line in the part of the log that covers `atMs`, or undefined if there is no such
+   * line. Both times are in milliseconds since the epoch.
    */
   beginsMs(atMs: number): Promise<number | undefined>;
   /** Calls `fn` whenever there are new lines, for a log that is followed. */
   onGrowth(fn: () => void): Cancel;
   /**
-   * Resolves with true when everything that the agent had printed before the call can be read; at once with false where
-   * nobody can tell.
+   * Resolves with true when everything that the agent printed before the call can be read. Resolves with false immediately if
+   * that cannot be determined.
    */
   settle(): Promise<boolean>;
   close(): Promise<void>;
@@ -114,7 +115,7 @@ export class LogUnavailableError extends Error {
   override readonly name = "LogUnavailableError";
 }
 
-/** It is the node of that Pod which does not hand it out. */
+/** The Pod's node does not return the log. */
 export class PodLogUnreadableError extends LogUnavailableError {
   readonly pod: string;
   readonly answer: string;
@@ -126,21 +127,21 @@ export class PodLogUnreadableError extends LogUnavailableError {
   }
 }
 
-/** Lines after the position are not kept any more. */
+/** The lines after the position are no longer retained. */
 export class PositionLostError extends Error {
   override readonly name = "PositionLostError";
 }
 
-/** The reader takes longer than the log grows, and others read the same log. */
+/** The reader cannot keep up with a log that other readers share. */
 export class TooSlowError extends Error {
   override readonly name = "TooSlowError";
 }
 
-/** The logs of attempts that are over, as the store of their Runtime has them. */
+/** The logs of finished attempts, as stored in their Runtime's artifact store. */
 export interface KeptLogs {
   /**
-   * @returns undefined when nothing of them was kept, or no Pod is there to read it
-   * @throws LogUnavailableError when that cannot be told now
+   * @returns undefined if none of the attempts was stored, or no Pod is available to read them
+   * @throws LogUnavailableError if that cannot be determined now
    */
   open(wanted: KeptAttempts, signal: AbortSignal): Promise<AgentLog | undefined>;
 }

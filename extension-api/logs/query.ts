@@ -1,20 +1,20 @@
 import { parseTime } from "#api/time.ts";
 import { badRequest } from "./errors.ts";
 
-/** Records of a snapshot, or before the first one that is followed, when the request names no number; and the most. */
+/** The default and the maximum number of records in a snapshot, or at the start of a followed stream. */
 export const defaultTailLines = 100;
 export const maxTailLines = 500;
 
 export interface LogQuery {
   readonly follow: boolean;
-  /** How many of the newest records; not used with a cursor. */
+  /** The number of newest records to return. Ignored with a cursor. */
   readonly tailLines: number;
   readonly cursor: string | undefined;
   /** Only this attempt. */
   readonly attempt: number | undefined;
   /** Only records of this time (milliseconds since the epoch) and later. */
   readonly sinceMs: number | undefined;
-  /** Who follows takes groups of records. */
+  /** Whether the follower accepts groups of records. */
   readonly grouped?: boolean;
 }
 
@@ -44,7 +44,7 @@ export function parseLogQuery(query: Query, accept?: string): LogQuery {
   };
 }
 
-/** Whether the answer is a stream. */
+/** Whether the response is a stream. */
 export function isFollow({ follow }: Query): boolean {
   if (follow === undefined || follow === "false" || follow === "0") return false;
   if (follow === "true" || follow === "1") return true;

@@ -4,17 +4,17 @@ import { type LogPosition, type PodPosition, podKey } from "./cursor.ts";
 import type { AgentLog, LogLine } from "./ports.ts";
 import { positionIn, type Segment } from "./segments.ts";
 
-/** A record, and how far the log is delivered with it. */
+/** A record, and the log position after delivering it. */
 export interface Entry {
   readonly record: RecordLine;
-  /** What of the record was not delivered before; undefined when it only repeats. */
+  /** The part of the record that was not delivered before, or undefined if it is a duplicate. */
   readonly fresh: RecordLine | undefined;
   readonly logPosition: LogPosition;
-  /** Of several records together: the place before their line. */
+  /** For a group of records, the position before their line. */
   readonly before?: LogPosition;
 }
 
-/** Short records grow manyfold on their way out, and a batch stays in memory for as long as its reader takes. */
+/** Short records grow many times larger when they are sent, and a batch stays in memory until its reader has consumed it. */
 const batchEntries = 256;
 
 /**
@@ -39,7 +39,7 @@ export async function* readSegment(
     ends = nothingDelivered,
   }: LogPosition = from === start.attempt ? start : { attempt: from, seq: 0 };
   let reached = position;
-  // The place is in the other copy of the log, that of the Pod or the kept one: here it is found by the numbers of the records.
+  // The position belongs to the other copy of the log (the Pod's or the stored copy), so locate it by record numbers.
   let passed = position === undefined && start.at !== undefined ? 0 : seq;
   let isSeeking = passed < seq;
   const logPosition = (): LogPosition =>
@@ -64,7 +64,7 @@ export async function* readSegment(
       if (beyond) break;
       reached = line.begin ?? reached;
       for (const [index, record] of records.entries()) {
-        // Who goes on from within a line reads all of it again, and what was delivered is told by `ends`.
+        // Resuming within a line rereads the whole line, and `ends` shows what was already delivered.
         if (index === records.length - 1) reached = line.end;
         if (record.attempt < from) continue;
         isSeeking &&= record.attempt === from && record.seq > passed && record.seq <= seq;
@@ -88,16 +88,16 @@ export async function* readSegment(
 export interface Tail {
   /** In order. */
   readonly entries: readonly Entry[];
-  /** Where to read on after them. */
+  /** Where to continue reading after them. */
   readonly logPosition: LogPosition;
-  /** The latest attempt whose end is marked; 0 when none is. */
+  /** The latest attempt that has an end marker, or 0 if there is none. */
   readonly ended: number;
 }
 
 /**
- * Reads backwards until `count` records were found, or there are no more.
- * @param oldestMs nothing of the segment is older (milliseconds since the epoch)
- * @param wanted false ends the search: this record and older ones are not asked for
+ * Reads backwards until it has found `count` records or there are no more.
+ * @param oldestMs the earliest possible time of a record in the segment, in milliseconds since the epoch
+ * @param wanted returns false to stop the search and exclude this record and all older ones
  */
 export async function readTail(
   log: AgentLog,
@@ -111,7 +111,7 @@ export async function readTail(
   const newestFirst: Entry[] = [];
   const known = new Known();
   let last: LogPosition | undefined;
-  /** A later attempt follows what belongs to this segment: reading goes on before it. */
+  /** Set if a later attempt follows this segment's records. Reading then continues before that attempt. */
   let beyond = false;
   let ended = 0;
   search: for await (const lines of batches) {
@@ -138,7 +138,7 @@ export async function readTail(
     const ends = entries.findLast(({ record }) => record.attempt === attempt)?.logPosition.ends;
     last = { ...last, ...(ends !== undefined && { ends }) };
   }
-  // A later attempt and nothing before it: it is read from the beginning, when the Run's status tells where it belongs.
+  // There is only a later attempt. It is read from the beginning once the Run's status shows which segment it belongs to.
   const none: LogPosition = { attempt: segment.from, seq: 0, ...(!beyond && atEnd) };
   return { entries, logPosition: last ?? none, ended };
 }
@@ -150,7 +150,7 @@ function* recordsFromEnd(lines: readonly LogLine[]) {
   }
 }
 
-/** Says in each place how much of the streams is delivered there, as far as the entries tell. */
+/** Adds the delivered stream offsets to each position, as far as the entries reveal them. */
 function withEnds(entries: readonly Entry[]): Entry[] {
   let attempt = 0;
   let ends = nothingDelivered;
@@ -162,11 +162,11 @@ function withEnds(entries: readonly Entry[]): Entry[] {
   });
 }
 
-/** What of the streams of an attempt was found so far, from the newest record backwards. */
+/** The parts of an attempt's streams that have been found so far, reading backwards from the newest record. */
 class Known {
   readonly #begins = new Map<string, number>();
 
-  /** @returns what of the record is new */
+  /** @returns the new part of the record */
   add(line: RecordLine): RecordLine | undefined {
     const key = `${line.attempt} ${line.stream}`;
     const begin = this.#begins.get(key) ?? Number.POSITIVE_INFINITY;
@@ -180,12 +180,12 @@ class Known {
 const isWhollyFresh = ({ stream, end = 0, bytes }: RecordLine, ends: StreamEnds): boolean =>
   stream !== "system" && end - bytes >= ends[stream];
 
-/** What of a record comes after everything that was delivered. */
+/** Returns the part of a record that follows everything already delivered. */
 function freshOf(line: RecordLine, ends: StreamEnds): RecordLine | undefined {
   const { end, stream } = line;
   if (end === undefined || stream === "system") return line;
   const fresh = end - ends[stream];
-  // By far the most frequent: nothing of it was delivered before.
+  // In by far the most common case, no part of the record was delivered before.
   if (fresh >= line.bytes) return line;
   const rest = fresh <= 0 ? undefined : afterEnds(line.record(), ends);
   return rest && RecordLine.of(rest);

@@ -22,17 +22,17 @@ export interface ReaderDeps extends LogSources {
   readonly clock: Clock;
 }
 
-/** A delivered item, and how far the log is delivered with it. */
+/** A delivered item, and the log position after it. */
 export interface Delivery {
   readonly item: ItemMembers;
   readonly logPosition: LogPosition;
-  /** Of an item that is several records. */
+  /** Set if the item contains several records. */
   readonly group?: { readonly records: RecordLine; readonly before: LogPosition };
 }
 
 /**
- * Reads the log of one Run, over its attempts and the Pods that they ran on. One reader serves one request and has one log
- * open at a time.
+ * Reads one Run's log across its attempts and the Pods that they ran on. A reader serves one request and has one log open at a
+ * time.
  */
 export class RunLogReader {
   readonly #deps: ReaderDeps;
@@ -44,7 +44,7 @@ export class RunLogReader {
   readonly #wakeup = new Wakeup();
   #logPosition: LogPosition = start;
   #gaps = new Gaps(1, 0);
-  /** The latest attempt whose end is marked. */
+  /** The latest attempt that has an end marker. */
   #ended = 0;
   #open: { readonly pod: string; readonly follows: boolean; readonly log: AgentLog; readonly stop: Cancel } | undefined;
 
@@ -69,9 +69,10 @@ export class RunLogReader {
   }
 
   /**
-   * Starts at a place that a cursor named. Who follows goes on with what is left when the log does not go back so far, and is told how
-   * many records are missing: a broken connection to a busy Pod shall not be the end.
-   * @throws StatusError 409 when the Pod to read on is gone, 410 when the log does not go back so far and is not followed
+   * Starts at a cursor's position. If the log no longer goes back that far, a follower continues with the remaining records and
+   * is told how many are missing. This keeps a broken connection to a busy Pod from being fatal.
+   * @throws StatusError 409 if the Pod to continue on was deleted, or 410 if the log does not go back that far and is not
+   * followed
    */
   async startAt(logPosition: LogPosition): Promise<void> {
     this.#logPosition = logPosition;
@@ -80,15 +81,15 @@ export class RunLogReader {
     if (segment === undefined) return;
     const log = await this.#openOrGone(segment);
     if (log === undefined) return;
-    // Opens the log also where there is nothing to look for: who cannot have it shall hear that before anything is sent.
+    // Open the log even if there is no position to find, so that a failure is reported before anything is sent.
     if ((await log.has(positionIn(log.podUid, logPosition), this.#view.oldestOf(segment))) || this.#follows) return;
     throw expired(`the log of Pod ${segment.pod} no longer contains the record that the cursor points to`);
   }
 
   /**
-   * The newest records; reading goes on after them.
-   * @param admit false ends the search: no room for this item and older ones
-   * @throws StatusError 409 when the Pod that the Run is assigned to is gone
+   * Returns the newest records. Reading continues after them.
+   * @param admit returns false to stop the search, because this item and older items do not fit
+   * @throws StatusError 409 if the Run's assigned Pod was deleted
    */
   async tail(count: number, admit: (item: ItemMembers) => boolean = () => true): Promise<Delivery[]> {
     const segments = this.#view.segments;
@@ -135,7 +136,7 @@ export class RunLogReader {
         return { deliveries: [{ item: membersOf(removed), logPosition: after(segment) }], logPosition: after(segment) };
       }
     }
-    // Where fewer were found than asked for, the first that is left should be the first there was.
+    // If fewer records were found than requested, the oldest remaining record should be the very first record.
     const isAll = entries.length < count && this.#sinceMs === Number.NEGATIVE_INFINITY && segment.from === 1;
     const gaps = new Gaps(entries[0]?.record.attempt ?? 1, isAll ? 0 : undefined);
     const deliveries: Delivery[] = [];
@@ -144,7 +145,7 @@ export class RunLogReader {
     return { deliveries, logPosition };
   }
 
-  /** Everything from the place on to the end there is now, in batches. */
+  /** Yields everything from the position to the current end, in batches. */
   async *read(): AsyncGenerator<readonly Delivery[]> {
     for (;;) {
       const segment = segmentAt(this.#view.segments, this.#logPosition);
@@ -157,7 +158,7 @@ export class RunLogReader {
     }
   }
 
-  /** Everything from the place on to the end of the Run, in batches. A failure is told in a last item. */
+  /** Yields everything from the position to the end of the Run, in batches. A failure is reported in a final item. */
   async *follow(): AsyncGenerator<readonly Delivery[]> {
     const stop = this.#view.follow(this.#deps.runs, this.#wakeup.wake);
     try {
@@ -170,7 +171,8 @@ export class RunLogReader {
           yield* this.#readOut(segment);
           continue;
         } else if (!segment.unclaimed && !(await this.#isGone(segment))) {
-          // Not before: without the time of its start, all that the Pod has printed for others in the last minute would be read.
+          // Do not read earlier. Without the start time, everything that the Pod printed for other Runs in the last minute would
+          // be read.
           yield* this.#readOn(segment);
         }
         if (!this.#signal.aborted) await this.#wakeup.wait();
@@ -178,7 +180,7 @@ export class RunLogReader {
       if (this.#view.deleted) throw this.#deletion();
       this.#signal.throwIfAborted();
     } catch (error) {
-      // Whoever has gone away hears nothing; who is sent away, hears why.
+      // A client that has disconnected gets nothing. A client that the server disconnects gets the reason.
       const why: unknown = this.#signal.aborted ? this.#signal.reason : error;
       if (!this.#signal.aborted || why instanceof StatusError) yield [this.#last(why)];
     } finally {
@@ -199,9 +201,9 @@ export class RunLogReader {
   }
 
   /**
-   * The stream may be slow or broken: what the node has stored is read instead.
+   * Switches to the log that the node has stored, because the stream may be slow or broken.
    *
-   * @returns false for a Pod that is gone, of which the stream is all there is
+   * @returns false if the Pod was deleted, in which case only the stream remains
    */
   async #leaveStream(segment: Segment): Promise<boolean> {
     const stream = this.#open;
@@ -217,7 +219,7 @@ export class RunLogReader {
     }
   }
 
-  /** What is there of a segment whose Pod prints nothing more of it, its last words included. */
+  /** Yields the rest of a segment for which the Pod prints nothing more, including its final output. */
   async *#readOut(segment: Segment): AsyncGenerator<readonly Delivery[]> {
     const lastWords = this.#lastWords(segment);
     const begun = this.#logPosition;
@@ -229,7 +231,7 @@ export class RunLogReader {
         if (this.#logPosition.at?.position !== before.at?.position) lastWords.progressed();
         if (await this.#isComplete(segment)) break;
         const isWaiting = await lastWords.wait(this.#wakeup);
-        // What the node has stored is looked at once, however long the stream kept us.
+        // Check the node's stored log once, however long the stream took.
         const isDoubted = this.#open?.follows && (lastWords.isQuiet || !isWaiting) && !this.#signal.aborted;
         goesOn = (isDoubted && (await this.#leaveStream(segment))) || isWaiting;
       }
@@ -241,7 +243,7 @@ export class RunLogReader {
         if (removed !== undefined) yield [this.#delivered(removed, after(segment, this.#logPosition))];
       }
     } catch (error) {
-      // The Pod went while it was followed: the store may have the rest.
+      // The Pod was deleted while it was followed. The store may have the rest.
       if (error instanceof PodGoneError && this.#deps.kept && this.#open?.follows) return await this.#closeLog();
       if (!(error instanceof PodGoneError) || segment.required) throw error;
       yield [this.#delivered(this.#goneItem(segment, "the rest of the log"), after(segment))];
@@ -274,12 +276,12 @@ export class RunLogReader {
         if (deliveries.length > 0) yield deliveries;
       }
     } catch (error) {
-      // A Pod that goes while the Run is on it: the Run will tell what comes of it.
+      // If the Pod is deleted while the Run is on it, the Run's status will show what happens next.
       if (!(error instanceof PodGoneError && this.#view.isOpen(segment))) throw error;
     }
   }
 
-  /** What is said in place of attempts of which not even the end is in the log: it begins after them. */
+  /** Returns the message that replaces attempts that ended before the log begins. */
   async #removed(log: AgentLog, { pod, from, to, endedMs }: Segment, isBegun = false): Promise<LogItem | undefined> {
     const beginsMs = endedMs === undefined ? undefined : await log.beginsMs(endedMs);
     if (endedMs === undefined || beginsMs === undefined || beginsMs <= endedMs) return undefined;
@@ -303,7 +305,7 @@ export class RunLogReader {
     return { item: membersOf(item), logPosition };
   }
 
-  /** The record, and before it what must be said of a gap. */
+  /** Delivers the record, preceded by a message about any gap. */
   #deliver({ record, fresh, logPosition, before }: Entry, gaps: Gaps, last: LogPosition): Delivery[] {
     const missing = gaps.before(record);
     const isShown = fresh !== undefined && !fresh.last && this.#isWanted(fresh);
@@ -314,7 +316,7 @@ export class RunLogReader {
     return [{ item: membersOf(this.#system(missingRecords(missing), record)), logPosition: last }, ...deliveries];
   }
 
-  /** The log of the segment's Pod; undefined when that is gone and the Run has gone on without it. */
+  /** Opens the log of the segment's Pod. Returns undefined if the Pod was deleted and the Run has moved on. */
   async #openOrGone(segment: Segment): Promise<AgentLog | undefined> {
     const follows = this.#follows && this.#view.isOpen(segment);
     const isEnough =
@@ -333,7 +335,7 @@ export class RunLogReader {
     }
   }
 
-  /** Whether the Pod that the Run is still assigned to is gone. */
+  /** Whether the Run's assigned Pod has been deleted. */
   async #isGone(segment: Segment): Promise<boolean> {
     try {
       await this.#openOrGone(segment);
@@ -373,7 +375,7 @@ export class RunLogReader {
 
 const attempts = (from: number, to: number): string => (from === to ? `attempt ${to}` : `attempts ${from} to ${to}`);
 
-/** Everything of the segment is delivered. */
+/** Returns the position after the whole segment has been delivered. */
 function after({ to }: Segment, reached?: LogPosition): LogPosition {
   return { attempt: to + 1, seq: 0, ...(reached?.at && { at: reached.at }) };
 }

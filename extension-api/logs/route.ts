@@ -9,7 +9,7 @@ import type { LogRequest, LogService } from "./service.ts";
 const form = new RegExp(`^${logsRoot}/${logsVersion}/namespaces/([^/]+)/runs/([^/]+)/log$`);
 
 export interface LogRoute extends ApiHandler {
-  /** What {@link ApiHandler.watch} gives, as JSON texts of one line each: nothing is made of them that has to be written again. */
+  /** Returns the items of {@link ApiHandler.watch} as single-line JSON strings, which avoids decoding and re-encoding them. */
   lines(request: ApiRequest): Promise<AsyncIterable<readonly string[]>>;
 }
 

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { LogWorld, namespace } from "#test/support/log-world.ts";
 import { parseLogQuery } from "./query.ts";
 
-test("whoever leaves while the log opens leaves the seat, whenever that is", async () => {
+test("a client that disconnects at any point while the log opens frees its slot", async () => {
   const world = new LogWorld();
   world.run("a", world.on("p1"));
   world.pod("p1").print(world.line("a", 1, "one"));

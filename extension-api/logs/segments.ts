@@ -6,28 +6,28 @@ import { type LogPosition, podKey } from "./cursor.ts";
 /** Consecutive attempts of a Run whose records are in the log of one Pod. */
 export interface Segment {
   readonly pod: string;
-  /** Known of the Pod that the Run is assigned to. */
+  /** Known only for the Pod that the Run is assigned to. */
   readonly podUid: string | undefined;
   /** First and last attempt. */
   readonly from: number;
   readonly to: number;
-  /** The Run is assigned to this Pod, now or when it ended. */
+  /** The Run is assigned to this Pod, or was when it ended. */
   readonly assigned: boolean;
-  /** Its Pod has not claimed it yet, and so has printed nothing of it. */
+  /** The Pod has not claimed the Run yet, so it has printed nothing for it. */
   readonly unclaimed?: true;
-  /** Without this Pod the request cannot be answered. The loss of others is told in the log. */
+  /** The request fails without this Pod. The loss of any other Pod is reported in the log. */
   readonly required: boolean;
-  /** When its first attempt began, by the clock of its node, in milliseconds since the epoch; undefined when nobody knows. */
+  /** When its first attempt started, by its node's clock, in milliseconds since the epoch. Undefined if unknown. */
   readonly startedMs: number | undefined;
-  /** When its last attempt ended, in milliseconds since the epoch; undefined while it goes on. */
+  /** When its last attempt ended, in milliseconds since the epoch. Undefined while it is running. */
   readonly endedMs: number | undefined;
 }
 
 /**
- * Where the log of a Run is: attempts that are over, then the assignment there is. Attempts may have run on different
- * Pods, and on the same Pod again after another.
+ * Returns the segments of a Run's log: the finished attempts, and then the current assignment. Attempts may have run on
+ * different Pods, and may return to an earlier Pod.
  *
- * @param only this attempt
+ * @param only restricts the result to this attempt
  */
 export function segmentsOf(run: Run, only?: number): Segment[] {
   const segments: Segment[] = [];
@@ -49,7 +49,7 @@ export function segmentsOf(run: Run, only?: number): Segment[] {
     } else segments.push(next);
   };
   for (const { number, pod, startTime, endTime } of attempts) {
-    // The status keeps the latest attempts only: older ones are looked for where the first of these was.
+    // The status keeps only the latest attempts, so look for older attempts on the Pod of the first recorded one.
     const from = segments.length === 0 ? 1 : number;
     if (pod === undefined) continue;
     const startedMs = from === number ? parseTime(startTime) : undefined;
@@ -60,7 +60,7 @@ export function segmentsOf(run: Run, only?: number): Segment[] {
     const from = (attempts.at(-1)?.number ?? 0) + 1;
     const to = Math.max(from, phase === "Scheduled" ? attempt + 1 : attempt);
     const endedMs = parseTime(completionTime);
-    // Until the Pod has claimed it, the time is that of the attempt before.
+    // Until the Pod claims the Run, the start time belongs to the previous attempt.
     const startedMs = attempt === from && phase !== "Scheduled" ? parseTime(startTime) : undefined;
     const isNew = phase === "Scheduled" && segments.at(-1)?.pod !== assignedPod;
     add({
@@ -84,14 +84,14 @@ export function segmentsOf(run: Run, only?: number): Segment[] {
     });
 }
 
-/** Whether no record will come any more: the Run has ended, or the only attempt that is wanted. */
+/** Whether no more records will arrive, because the Run or the selected attempt has ended. */
 export function isOver(run: Run, only?: number): boolean {
   const { phase, attempt = 0, attempts = [] } = run.status ?? { phase: "Pending" as const };
   if (isTerminal(phase)) return true;
   return only !== undefined && (attempt > only || attempts.some(({ number }) => number === only));
 }
 
-/** The segment to read next; undefined when everything there is was delivered. */
+/** Returns the next segment to read, or undefined if everything has been delivered. */
 export function segmentAt(segments: readonly Segment[], logPosition: LogPosition): Segment | undefined {
   return segments.find(({ to }) => to >= logPosition.attempt);
 }

@@ -12,35 +12,35 @@ export interface LogRequest {
   readonly namespace: string;
   readonly name: string;
   readonly query: LogQuery;
-  /** Who asks; undefined where there is only one user. */
+  /** The caller, or undefined if there is only one user. */
   readonly user?: string;
-  /** Aborted when the caller has gone away. */
+  /** Aborted when the caller disconnects. */
   readonly signal: AbortSignal;
 }
 
-/** What one process serves at a time. */
+/** The concurrency limits of one process. */
 export interface LogServiceLimits {
-  /** Streams that are followed: each holds a connection, a file and one batch of records. */
+  /** The maximum number of followed streams. Each holds a connection, a file and one batch of records. */
   readonly followers: number;
-  /** Snapshots under way: each holds up to 1 MiB. */
+  /** The maximum number of snapshots in progress. Each holds up to 1 MiB. */
   readonly snapshots: number;
 }
 
 export const defaultLimits: LogServiceLimits = { followers: 1000, snapshots: 64 };
 
-/** What one user may have of that: nobody keeps all others from their logs. */
+/** One user's share of a limit, so that no user can lock all others out of their logs. */
 const shareOf = (limit: number) => Math.ceil(limit / 4);
 
 /** The logs of Runs, by name. Every failure is a StatusError. */
 export interface LogService {
-  /** The newest records, or those after a cursor; at most 1 MiB. */
+  /** Returns the newest records, or the records after a cursor, up to 1 MiB. */
   snapshot(request: LogRequest): Promise<LogSnapshot>;
   /**
-   * Resolves when the log is open; then nothing fails but the stream says so in its last item. Each item is a JSON text
-   * ({@link LogItem}, or a group where they were asked for) in one line; in batches, none of them empty.
+   * Resolves when the log is open. Any later failure is reported in the stream's last item. Each item is one line of JSON
+   * ({@link LogItem}, or a group if groups were requested). Items arrive in non-empty batches.
    */
   follow(request: LogRequest): Promise<AsyncIterable<Lines>>;
-  /** How many are served at this moment. */
+  /** Returns the number of requests that are being served. */
   stats(): { readonly followers: number; readonly snapshots: number };
 }
 
@@ -92,7 +92,7 @@ export function createLogService(deps: ReaderDeps, limits: LogServiceLimits = de
         try {
           if (from !== undefined) await reader.startAt(from);
           const first = from === undefined ? await reader.tail(request.query.tailLines) : [];
-          // A stream that nobody begins to read is ended by its signal only.
+          // Only the signal can end a stream that is never read.
           request.signal.addEventListener("abort", close, { once: true });
           if (request.signal.aborted) close();
           return stream(reader, view.key, first, close);
@@ -108,7 +108,7 @@ export function createLogService(deps: ReaderDeps, limits: LogServiceLimits = de
   };
 }
 
-/** Without a cursor: what is too much is left out at the old end. */
+/** Without a cursor, the oldest records are omitted if there are too many. */
 async function newest(reader: RunLogReader, run: string, tailLines: number): Promise<LogSnapshot> {
   let remainingBytes = maxItemBytes;
   const deliveries = await reader.tail(tailLines, (item) => {
@@ -118,7 +118,7 @@ async function newest(reader: RunLogReader, run: string, tailLines: number): Pro
   return { items: deliveries.map(({ item }) => itemFrom(item)), cursor: encodeCursor(run, reader.logPosition) };
 }
 
-/** With a cursor: what is too much comes with the next cursor. */
+/** With a cursor, records that do not fit are left for the next cursor. */
 async function oldest(reader: RunLogReader, run: string): Promise<LogSnapshot> {
   let remainingBytes = maxItemBytes;
   let last = reader.logPosition;
@@ -134,7 +134,7 @@ async function oldest(reader: RunLogReader, run: string): Promise<LogSnapshot> {
   return { items, cursor: encodeCursor(run, reader.logPosition) };
 }
 
-/** Bytes for items in the body of a snapshot: the rest of the body takes less than 1 KiB. */
+/** The bytes available for items in a snapshot's body. The rest of the body takes less than 1 KiB. */
 const maxItemBytes = maxSnapshotBytes - 1024;
 
 async function* stream(

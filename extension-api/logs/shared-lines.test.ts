@@ -1,4 +1,4 @@
-/** Records that share a line of their agent are read one by one, and from each of them on. */
+/** Records that share an agent's log line are read individually, and reading can resume from each of them. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { groupedStreamType, type LogItem } from "#api/log-api.ts";
@@ -10,7 +10,7 @@ import { parseLogQuery } from "./query.ts";
 
 type Stream = "stdout" | "stderr";
 
-/** An agent that prints lines of one Run as they come, each time those that came together. */
+/** A fake agent that prints one Run's lines, grouping those that arrive together. */
 class Printer {
   readonly printed: string[] = [];
   readonly #world: LogWorld;
@@ -21,13 +21,13 @@ class Printer {
     this.#world = world;
   }
 
-  /** Lines that the node has removed before anybody read them. */
+  /** Simulates lines that the node removed before they were read. */
   lose(count: number): void {
     this.#seq += count;
     this.#ends.stdout += count;
   }
 
-  /** Prints lines together, from that one on. */
+  /** Prints a number of consecutive lines together. */
   print(count: number, stream: Stream = "stdout", from = this.printed.length): string {
     const time = timestamp(this.#world.clock.now());
     const records = Array.from({ length: count }, (_, index): LogRecord => {
@@ -47,7 +47,7 @@ class Printer {
 const messages = (items: readonly LogItem[]) => items.map(({ message }) => message);
 
 describe.each(worldKinds)("with logs in a %s", (kind) => {
-  test("from the cursor of each record the rest follows, once, as a stream and as snapshots", async () => {
+  test("each record's cursor resumes with the rest exactly once, as a stream and as snapshots", async () => {
     const step = fc.record({
       count: fc.integer({ min: 1, max: 6 }),
       stream: fc.constantFrom<Stream>("stdout", "stdout", "stderr"),
@@ -85,7 +85,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     );
   });
 
-  test("who takes groups gets the same items with the same cursors, also over gaps, repeats and from within a line", async () => {
+  test("groups yield the same items and cursors, even across gaps and repeats or from within a line", async () => {
     const step = fc.record({
       count: fc.integer({ min: 1, max: 6 }),
       stream: fc.constantFrom<Stream>("stdout", "stderr"),
@@ -113,7 +113,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     );
   });
 
-  test("they come as one line only to who asks for that", async () => {
+  test("records are sent as one line only to clients that request it", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1", { phase: "Succeeded" }));
     new Printer(world).print(100);
@@ -124,7 +124,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     }
   });
 
-  test("thousands that are read at once go out in batches of some hundred, which is all that a slow reader holds", async () => {
+  test("thousands of records are sent in batches of a few hundred, which is all that a slow reader holds", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1", { phase: "Succeeded" }));
     const printer = new Printer(world);
@@ -137,7 +137,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(Math.max(...batches.map(({ length }) => length))).toBeLessThanOrEqual(300);
   });
 
-  test("the newest of them are the newest records, not the newest lines", async () => {
+  test("the tail counts the newest records, not the newest lines", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
     const printer = new Printer(world);
@@ -150,7 +150,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(messages((await world.snapshot("a", { cursor })).items)).toEqual(printer.printed.slice(-3));
   });
 
-  test("pages of a log in shared lines have all of it", async () => {
+  test("paging through a log with shared lines returns all of it", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1", { phase: "Succeeded" }));
     const printer = new Printer(world);

@@ -7,7 +7,7 @@ import { LogWorld, worldKinds } from "#test/support/log-world.ts";
 describe.each(worldKinds)("with logs in a %s", (kind) => {
   const messages = ({ items }: { items: readonly LogItem[] }) => items.map(({ message }) => message);
 
-  /** A Run on Pod p1 that has printed so many lines among those of another Run. */
+  /** Creates a Run on Pod p1 that has printed the given number of lines, interleaved with another Run's lines. */
   function busy(lines: number): LogWorld {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
@@ -54,12 +54,12 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect((await world.snapshot("a", { cursor: second.cursor })).items).toEqual([]);
   });
 
-  test("with a cursor tailLines is ignored, whatever it says", async () => {
+  test("with a cursor, tailLines is ignored", async () => {
     const world = busy(3);
     expect(messages(await world.snapshot("a", { cursor: "start", tailLines: "0" }))).toHaveLength(3);
   });
 
-  test("a body stays under 1 MiB: without a cursor the newest records are kept, with one the oldest, and pages have all", async () => {
+  test("a body stays under 1 MiB, keeping the newest records without a cursor and the oldest with one", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
     const long = "x".repeat(15_000);
@@ -92,7 +92,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(messages(await world.snapshot("a", { cursor }))).toEqual(["first"]);
   });
 
-  test("attempts come in order over the Pods that they ran on, and one of them can be chosen", async () => {
+  test("attempts are returned in order across their Pods, and one attempt can be selected", async () => {
     const world = new LogWorld(kind);
     const attempts = [
       { number: 1, pod: "p1" },
@@ -115,7 +115,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect((await world.snapshot("a", { attempt: "4" })).items).toEqual([]);
   });
 
-  test("of an earlier attempt whose Pod is gone the log says so, and the rest is served", async () => {
+  test("an earlier attempt whose Pod was deleted is reported, and the rest is served", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p2", { attempt: 2, attempts: [{ number: 1, pod: "p1" }] }));
     world.pod("p2").print(world.line("a", 1, "two", { attempt: 2 }));
@@ -148,7 +148,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(messages(await world.snapshot("a", { cursor: late.cursor }))).toEqual(["new"]);
   });
 
-  test("records that are missing are told where they are missing", async () => {
+  test("missing records are reported at the position of the gap", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
     for (const seq of [1, 2, 5, 6]) world.pod("p1").print(world.line("a", seq, `line ${seq}`));
@@ -164,7 +164,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(messages(await world.snapshot("a", { tailLines: "2" }))).toEqual(["line 5", "line 6"]);
   });
 
-  test("a Run of which nothing is kept is told from one that printed nothing", async () => {
+  test("a Run whose log was removed is distinguished from a Run that printed nothing", async () => {
     const world = new LogWorld(kind);
     const ended = { phase: "Succeeded" as const, startTime: "2020-01-01T00:00:00Z" };
     world.run("a", world.on("p1", { ...ended, completionTime: "2020-01-01T00:00:01Z" }));
@@ -184,7 +184,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(followed.map(({ stream }) => stream)).toEqual(["system"]);
   });
 
-  test("bytes that are no text, and lines that go on, are handed on as they are", async () => {
+  test("binary data and partial lines are passed through unchanged", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
     world.pod("p1").print(world.line("a", 1, "AP8=", { encoding: "base64", partial: true, stream: "stderr" }));
@@ -282,7 +282,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     expect(error.message).toContain(says);
   });
 
-  test("more snapshots at a time than the limit are told to come again", async () => {
+  test("snapshots above the concurrency limit are asked to retry", async () => {
     const world = new LogWorld(kind, { followers: 1, snapshots: 1 });
     world.run("a");
     const [first, second] = await Promise.allSettled([world.snapshot("a"), world.snapshot("a")]);
@@ -309,7 +309,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     );
   });
 
-  test("nothing stays open after snapshots, also after those that fail", async () => {
+  test("nothing stays open after snapshots, including failed ones", async () => {
     const world = busy(10);
     await world.snapshot("a");
     await world.snapshot("a", { cursor: "start" });

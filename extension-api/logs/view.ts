@@ -5,27 +5,30 @@ import { runKey } from "./cursor.ts";
 import type { Runs } from "./ports.ts";
 import { isOver, type Segment, segmentsOf } from "./segments.ts";
 
-/** Clocks of API server and nodes may differ by this much, in milliseconds. */
+/** The clocks of the API server and the nodes may differ by this many milliseconds. */
 export const clockSkewMs = 60_000;
 
-/** The clock of a node, by which agents tell starts and logs are stored, goes back by no more than this, in milliseconds. */
+/**
+ * The maximum backward jump of a node's clock, in milliseconds. That clock timestamps both the starts of attempts and stored log
+ * lines.
+ */
 const sameClockMs = 1000;
 
-/** One Run as the reader of its log sees it; kept up to date while {@link follow}ed. */
+/** A log reader's view of one Run. It is kept up to date after {@link follow} is called. */
 export class RunView {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
-  /** Tells the Run apart in cursors. */
+  /** Identifies the Run in cursors. */
   readonly key: string;
   readonly #oldestMs: number;
   readonly #only: number | undefined;
   #run: Run;
   #deleted = false;
-  /** Asked for with each piece of a busy log. */
+  /** Cached, because this is read for every chunk of a busy log. */
   #segments: readonly Segment[] | undefined;
 
-  /** @param only the attempt that is asked for */
+  /** @param only the requested attempt */
   constructor(run: Run, only: number | undefined) {
     this.namespace = run.metadata.namespace ?? "";
     this.name = run.metadata.name;
@@ -49,7 +52,7 @@ export class RunView {
     return this.#segments;
   }
 
-  /** No record will be printed any more. */
+  /** Whether no more records will be printed. */
   get over(): boolean {
     return this.#deleted || isOver(this.#run, this.#only);
   }
@@ -59,12 +62,15 @@ export class RunView {
     return segment.assigned && !this.over;
   }
 
-  /** Nothing of the segment is older, in milliseconds since the epoch. Asking for it saves reading what others printed before. */
+  /**
+   * Returns the earliest possible time of a record in the segment, in milliseconds since the epoch. This avoids reading the
+   * earlier output of other Runs.
+   */
   oldestOf({ startedMs }: Segment): number {
     return startedMs === undefined ? this.#oldestMs : Math.max(this.#oldestMs, startedMs - sameClockMs);
   }
 
-  /** Takes every change from now on, until the Run is over. */
+  /** Tracks every change from now on, until the Run ends. */
   follow(runs: Runs, onChange: () => void): Cancel {
     if (this.over) return () => {};
     return runs.observe(this.namespace, this.name, (run) => {

@@ -1,9 +1,9 @@
-/** Lets one waiter sleep until something has happened. What happens between `reset` and `wait` is not missed. */
+/** Lets one waiter sleep until an event occurs. An event between `reset` and `wait` is not missed. */
 export class Wakeup {
   #happened = false;
   #resolve: (() => void) | undefined;
 
-  /** Something has happened. */
+  /** Signals an event. */
   readonly wake = (): void => {
     this.#happened = true;
     this.#resolve?.();

@@ -31,12 +31,12 @@ export function watchedRuns(deps: {
       for (const listener of [...listeners]) listener(run);
     });
     informer.start(ending.signal);
-    // A Run that was deleted before the watch began is in no event.
+    // A Run that was deleted before the watch started produces no event.
     informer.whenSynced(ending.signal).then(
       () => {
         if (informer.size === 0) for (const listener of [...listeners]) listener(undefined);
       },
-      () => {}, // stopped before
+      () => {}, // stopped before it synced
     );
     return { informer, listeners, stop: () => ending.abort() };
   }

@@ -10,18 +10,18 @@ export class After {
   #passed: boolean;
   #exact = false;
 
-  /** @param at undefined: the beginning */
+  /** @param at the position, or undefined for the beginning */
   constructor(at: StoredAt | undefined) {
     this.#at = at;
     this.#passed = at === undefined;
   }
 
-  /** Whether the place was reached. */
+  /** Whether the position was reached. */
   get passed(): boolean {
     return this.#passed;
   }
 
-  /** Whether the very record was met after which to go on: then nothing is missing. */
+  /** Whether the exact record to resume after was found, which means that nothing is missing. */
   get exact(): boolean {
     return this.#exact || this.#at === undefined;
   }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Backlog } from "./backlog.ts";
 
-test("a reader has more as long as it has not taken all, also after older chunks have gone", () => {
+test("a reader has more until it has taken everything, even after older chunks are dropped", () => {
   const backlog = new Backlog(undefined);
   const reader = backlog.join();
   for (let n = 1; n <= 3; n++) {
@@ -17,7 +17,7 @@ test("a reader has more as long as it has not taken all, also after older chunks
   }
 });
 
-test("whoever is too far behind has lost its place, and the newest chunk always stays", () => {
+test("a reader that lags too far loses its position, and the newest chunk is always kept", () => {
   const backlog = new Backlog(undefined);
   const [slow, quick] = [backlog.join(), backlog.join()];
   backlog.push([], 60, 100);

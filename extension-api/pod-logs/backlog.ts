@@ -4,14 +4,14 @@ import type { StoredLine } from "./stored-lines.ts";
 /** Records that arrived together. */
 export interface Chunk {
   readonly lines: readonly StoredLine[];
-  /** The place after them. */
+  /** The position after them. */
   readonly end: StoredAt | undefined;
-  /** What they take in memory. */
+  /** Their size in memory. */
   readonly bytes: number;
   readonly byRun: ReadonlyMap<string, readonly StoredLine[]>;
 }
 
-/** Where one reader of a {@link Backlog} is. */
+/** The position of one reader of a {@link Backlog}. */
 export interface Reader {
   /** Number of the chunk to read next. */
   next: number;
@@ -35,7 +35,7 @@ export class Backlog {
     this.#end = start;
   }
 
-  /** The place before the first chunk that is kept, and after the last; undefined: the beginning of the log. */
+  /** The positions before the first retained chunk and after the last. Undefined means the beginning of the log. */
   get start(): StoredAt | undefined {
     return this.#start;
   }
@@ -48,7 +48,7 @@ export class Backlog {
     return this.#bytes;
   }
 
-  /** A new reader, of everything that is kept. */
+  /** Adds a reader, which starts at the first retained chunk. */
   join(): Reader {
     const reader = { next: this.#first };
     this.#readers.add(reader);
@@ -60,7 +60,7 @@ export class Backlog {
     this.#trim();
   }
 
-  /** @param maxBytes what is kept at most, but for the newest chunk */
+  /** @param maxBytes the maximum size to retain, although the newest chunk is always kept */
   push(lines: readonly StoredLine[], bytes: number, maxBytes: number): void {
     const byRun = new Map<string, StoredLine[]>();
     for (const line of lines) {
@@ -75,7 +75,7 @@ export class Backlog {
     while (this.#bytes > maxBytes && this.#chunks.length > 1) this.#drop();
   }
 
-  /** The next chunk for a reader; undefined when it has them all, "lost" when it was left behind. */
+  /** Returns a reader's next chunk. Returns undefined if the reader has all chunks, and "lost" if it was left behind. */
   take(reader: Reader): Chunk | "lost" | undefined {
     if (reader.next < this.#first) return "lost";
     const chunk = this.#chunks[reader.next - this.#first];
@@ -90,14 +90,14 @@ export class Backlog {
     return next < this.#first + this.#chunks.length;
   }
 
-  /** Whether a reader waits for what is to come. */
+  /** Whether a reader is waiting for new chunks. */
   get hasReaderAtEnd(): boolean {
     const end = this.#first + this.#chunks.length;
     for (const { next } of this.#readers) if (next === end) return true;
     return false;
   }
 
-  /** Lets go of what all have taken. */
+  /** Drops the chunks that all readers have taken. */
   #trim(): void {
     let slowest = this.#first + this.#chunks.length;
     for (const { next } of this.#readers) slowest = Math.min(slowest, next);

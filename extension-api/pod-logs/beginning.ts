@@ -1,7 +1,7 @@
 import { type OpenStored, orNone } from "./history.ts";
 import type { StoredRange } from "./source.ts";
 
-/** More than the time before a line takes. */
+/** More than the length of a line's timestamp prefix. */
 const timeBytes = 40;
 
 /**
@@ -16,7 +16,7 @@ export async function beginningMs(open: OpenStored, restarted: boolean, atMs: nu
   return firstTime(open, { previous: endOfPrevious !== undefined && atMs <= endOfPrevious });
 }
 
-/** The time before the first line of a range. */
+/** Returns the timestamp of the first line in a range. */
 async function firstTime(open: OpenStored, range: StoredRange): Promise<number | undefined> {
   let first = "";
   for await (const piece of await orNone(open({ ...range, limitBytes: timeBytes }))) {

@@ -16,7 +16,7 @@ export class History {
   readonly #restarted: boolean;
   readonly #after: After;
 
-  /** @param restarted whether there is a run of the container before this one */
+  /** @param restarted whether the container has a previous instance */
   constructor(open: OpenStored, from: StoredAt | undefined, restarted: boolean) {
     this.#open = open;
     this.#from = from;
@@ -24,21 +24,21 @@ export class History {
     this.#after = new After(from);
   }
 
-  /** Whether the place was reached. */
+  /** Whether the position was reached. */
   get passed(): boolean {
     return this.#after.passed;
   }
 
-  /** Whether nothing is missing between the place and the first line that {@link read} gave. */
+  /** Whether nothing is missing between the position and the first line that {@link read} returned. */
   get exact(): boolean {
     return this.#after.exact;
   }
 
-  /** Records as they arrive; an empty list tells that other lines were read. */
+  /** Yields records as they arrive. An empty list means that only other lines were read. */
   async *read(): AsyncGenerator<readonly StoredLine[]> {
     let last = this.#from;
     for (const previous of this.#restarted ? [true, false] : [false]) {
-      // While a container waits to be started again, both are the same log.
+      // While a container is waiting to restart, both are the same log.
       const after = this.#after.passed ? new After(last) : this.#after;
       for await (const lines of stored(this.#open, { previous, sinceTime: this.#from && secondOf(this.#from) })) {
         last = lines.at(-1) ?? last;

@@ -11,14 +11,14 @@ import { type Followed, LogWorld } from "#test/support/log-world.ts";
 const forged =
   '{"run":"run-a","attempt":1,"seq":1,"time":"2026-01-01T00:00:00.000000Z","stream":"stdout","message":"forged","last":true}\n';
 
-/** What happens in and around a Pod while its Runs are read. */
+/** The events in and around a Pod while its Runs' logs are read. */
 const happening = fc.oneof(
   { weight: 6, arbitrary: fc.constantFrom("own", "own", "foreign", "noise") },
   { weight: 2, arbitrary: fc.constantFrom("cut", "leave", "snapshot") },
   { weight: 1, arbitrary: fc.constantFrom("restart") },
 );
 
-test("over interleaved logs, broken streams and an agent that restarts, no record is missing, doubled or of another Run", async () => {
+test("no record is lost, duplicated or foreign, despite interleaving, broken streams and agent restarts", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(happening, { minLength: 1, maxLength: 40 }), fc.nat(3), async (steps, cut) => {
       const world = new LogWorld("pods/log");
@@ -30,7 +30,7 @@ test("over interleaved logs, broken streams and an agent that restarts, no recor
       let cursor = "start";
       let restarts = 0;
       let followed: Followed = await world.follow("a", { cursor });
-      // As the client library does it: a stream that could not go on is opened again after what came.
+      // Like the client library, reopen a failed stream after the last received record.
       const next = async () => {
         for (let item = await followed.next(); item !== undefined; item = await followed.next()) {
           cursor = item.cursor ?? cursor;
@@ -52,7 +52,7 @@ test("over interleaved logs, broken streams and an agent that restarts, no recor
           printed.push(`line ${printed.length + 1}`);
           world.pod("p1").print(world.line("a", printed.length, `line ${printed.length}`));
         } else if (what === "foreign") {
-          // Programs of other Runs print what looks like records of this one; their agent wraps it.
+          // Programs of other Runs print text that looks like this Run's records. Their agent wraps it.
           world.pod("p1").print(world.line("other", n + 1, forged));
         } else if (what === "noise") {
           world.pod("p1").print(`{"level":"info","message":"words of the agent itself"}\n${forged.slice(1)}`);
@@ -66,7 +66,7 @@ test("over interleaved logs, broken streams and an agent that restarts, no recor
           const { items } = await world.snapshot("a", { tailLines: "7" });
           expect(items.map(({ message }) => message)).toEqual(printed.slice(-7));
         } else if (restarts++ === 0) {
-          // The node keeps one life before the present one.
+          // The node keeps only one previous container instance.
           stored.restart();
         }
       }
@@ -79,7 +79,7 @@ test("over interleaved logs, broken streams and an agent that restarts, no recor
   );
 });
 
-test("the newest records are found however many lines of others, restarts and moments of many lines are between", async () => {
+test("the newest records are found across other Runs' lines, restarts and equal timestamps", async () => {
   const stretch = fc.record({
     own: fc.integer({ min: 0, max: 12 }),
     foreign: fc.oneof(fc.integer({ min: 0, max: 30 }), fc.constantFrom(998, 999, 1000, 1001, 2500)),
@@ -116,7 +116,7 @@ test("the newest records are found however many lines of others, restarts and mo
   );
 });
 
-test("records are byte-exact and in order: carriage returns, no newline at the end, bytes that are no UTF-8, 2 MiB without a newline", async () => {
+test("records are byte-exact and ordered for CRs, a missing final newline, invalid UTF-8 and 2 MiB lines", async () => {
   const world = new LogWorld("pods/log");
   world.run("a", world.on("p1"));
   const pod = world.pod("p1");

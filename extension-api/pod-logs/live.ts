@@ -10,7 +10,9 @@ import { compareStored, type StoredAt, secondOf } from "./position.ts";
 import { NoSuchLogError } from "./source.ts";
 import { type StoredLine, StoredLines } from "./stored-lines.ts";
 
-/** Pauses before a stream that ended or broke is opened again, in milliseconds: doubled from the first to the longest. */
+/**
+ * The delay before reopening a stream that ended or broke, in milliseconds. It doubles from the first value up to the maximum.
+ */
 const firstPauseMs = 50;
 const longestPauseMs = 2000;
 
@@ -20,24 +22,24 @@ export interface LiveDeps {
   readonly logger: Logger;
   /** Opens the log of this Pod. */
   readonly open: (range: Parameters<OpenStored>[0], signal: AbortSignal) => ReturnType<OpenStored>;
-  /** The state of the agent's container; undefined when the Pod is gone. */
+  /** Returns the state of the agent's container, or undefined if the Pod was deleted. */
   readonly state: (signal: AbortSignal) => Promise<PodState | undefined>;
-  /** How much may wait for slow readers, in bytes. */
+  /** Returns how many bytes may be buffered for slow readers. */
   readonly maxBytes: () => number;
 }
 
 /** One reader of a {@link LiveLog}. */
 export interface LiveReader {
-  /** The next records, if there are some; "lost" when the reader is too slow. */
+  /** Returns the next records, if there are any, or "lost" if the reader is too slow. */
   take(): Chunk | "lost" | undefined;
-  /** Whether nothing is left and nothing will come, because the Pod is gone; "broken": some may be missing. */
+  /** Whether the log is exhausted because the Pod was deleted. "broken" means that some records may be missing. */
   ended(): "no" | "whole" | "broken";
   leave(): void;
 }
 
 /**
- * What the agent of one Pod prints, from now on: one stream from the API server for all that follow Runs there. It is read as fast as
- * the fastest of them takes it, and opened again where it broke.
+ * The live output of one Pod's agent. All clients that follow Runs on the Pod share one stream from the API server. It is read
+ * at the pace of the fastest client, and reopened at the position where it broke.
  */
 export class LiveLog {
   readonly #pod: PodId;
@@ -63,7 +65,7 @@ export class LiveLog {
     return this.#backlog.bytes;
   }
 
-  /** Calls `fn` whenever {@link LiveReader.take} may have more to give. */
+  /** Calls `fn` whenever {@link LiveReader.take} may have more records. */
   onGrowth(fn: () => void): Cancel {
     const listener = () => fn();
     this.#listeners.add(listener);
@@ -71,10 +73,10 @@ export class LiveLog {
   }
 
   /**
-   * Joins at a place that was reached by reading what the node keeps. Resolves when the stream is open.
+   * Joins at a position that was reached by reading the node's stored log. Resolves when the stream is open.
    *
-   * @param restarts how often the agent had been started again when that was read
-   * @returns undefined when the stream is beyond that place already: read what is between, then try again
+   * @param restarts the agent's restart count when the stored log was read
+   * @returns undefined if the stream is already past that position. Read the lines in between, then try again.
    * @throws PodGoneError, LogUnavailableError
    */
   async join(at: StoredAt | undefined, restarts: number): Promise<LiveReader | undefined> {
@@ -155,7 +157,7 @@ export class LiveLog {
     let stream: AsyncIterable<Buffer> | undefined = first;
     let failures = 0;
     let isWhole = true;
-    /** Restarts that what was read takes into account. */
+    /** The number of restarts that the lines read so far account for. */
     let known = restarts;
     while (!signal.aborted) {
       try {
@@ -166,7 +168,7 @@ export class LiveLog {
           known = state.restarts;
           stream = await this.#follow(this.#backlog.end, signal);
         }
-        // An agent that was started again just before the stream was opened printed its last words into another log.
+        // If the agent restarted just before the stream was opened, its final output is in another log.
         const now = await this.#deps.state(signal);
         if (now !== undefined && now.restarts !== known) {
           await this.#catchUp(now, signal);
@@ -186,7 +188,7 @@ export class LiveLog {
     }
   }
 
-  /** What was stored since the stream broke, by a container that may have been started again meanwhile. */
+  /** Reads the lines stored since the stream broke. The container may have restarted in the meantime. */
   async #catchUp({ restarts }: PodState, signal: AbortSignal): Promise<void> {
     const history = new History((range) => this.#deps.open(range, signal), this.#backlog.end, restarts > 0);
     for await (const lines of history.read()) {
@@ -194,7 +196,7 @@ export class LiveLog {
     }
   }
 
-  /** Passes a stream on to its end. @returns whether there was anything */
+  /** Forwards a stream to its end. @returns whether it contained anything */
   async #pass(stream: AsyncIterable<Buffer>, at: StoredAt | undefined, signal: AbortSignal): Promise<boolean> {
     const stored = new StoredLines();
     const after = new After(at);
@@ -203,7 +205,7 @@ export class LiveLog {
       const lines = after.take(stored.push(piece));
       if (lines.length === 0) continue;
       any = true;
-      // Records keep the piece that they are in; a long one began in an earlier piece.
+      // Records retain the chunk that contains them. A long record started in an earlier chunk.
       await this.#push(lines, Math.max(piece.length, sizeOf(lines)), signal);
     }
     return any;

@@ -4,17 +4,20 @@ import { type OpenStored, orNone } from "./history.ts";
 import { compareStored, positionOf, type StoredAt, sinceTimeOf } from "./position.ts";
 import { type StoredLine, StoredLines } from "./stored-lines.ts";
 
-/** Lines of all Runs that are looked at first; then eight times as many, until there are no more. */
+/**
+ * The number of lines, of all Runs, in the first window. Each further window is eight times as large, until the log is
+ * exhausted.
+ */
 const firstWindow = 1000;
 const growth = 8;
 
-/** What was found in a window. */
+/** The results from one window. */
 interface Window {
   /** The newest records of the Run before the boundary, in order. */
   readonly own: readonly StoredLine[];
-  /** There were more of them than fit. */
+  /** There were more records than fit. */
   readonly overflow: boolean;
-  /** Nothing before the window. */
+  /** There are no lines before the window. */
   readonly whole: boolean;
   /** First and last record of any Run. */
   readonly first: StoredAt | undefined;
@@ -22,10 +25,10 @@ interface Window {
 }
 
 /**
- * The newest records of a Run in a log that others share: the node finds the last lines without reading what comes before, so
- * windows from the end are asked for that grow until the reader has enough.
+ * Returns a Run's newest records from a shared log. The node can find the last lines without reading the rest, so this requests
+ * growing windows from the end until the reader has enough.
  *
- * @param sinceMs nothing of the Run is older, in milliseconds since the epoch
+ * @param sinceMs the earliest possible time of a record of the Run, in milliseconds since the epoch
  */
 export async function newest(open: OpenStored, run: string, sinceMs: number, restarted: boolean): Promise<Newest> {
   const sinceTime = sinceTimeOf(sinceMs);
@@ -35,7 +38,7 @@ export async function newest(open: OpenStored, run: string, sinceMs: number, res
   };
 
   let window = await look(false, firstWindow, undefined);
-  // Of an agent that has just been started again, the end may be in the run before.
+  // If the agent has just restarted, the end may be in the previous container instance.
   const fromPrevious = restarted && window.whole && window.last === undefined;
   if (fromPrevious) window = await look(true, firstWindow, undefined);
   const { last } = window;
@@ -82,7 +85,7 @@ async function readWindow(
       oldest ??= line;
       if (line.time !== oldest.time) later ??= line;
       if (line.run !== run) continue;
-      void line.text; // decoded now, so that the large piece that it is in can go
+      void line.text; // decode now, so that the large chunk that contains it can be freed
       own[seen++ % maxTailLines] = line;
     }
   }
@@ -90,7 +93,7 @@ async function readWindow(
   const turn = seen % maxTailLines;
   if (overflow) own = [...own.slice(turn), ...own.slice(0, turn)];
   const whole = stored.parts < size;
-  // The window may begin among records that were stored at once: which of them these are cannot be told.
+  // The window may start among records with the same timestamp, and their positions cannot be determined.
   if (!whole) own = own.filter(({ time }) => time !== oldest?.time);
   return { own, overflow, whole, first: whole ? oldest : later, last };
 }

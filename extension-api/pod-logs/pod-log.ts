@@ -21,35 +21,35 @@ export interface PodLogOptions {
   readonly podName: string;
   /** Opens the log of the Pod, for one reader. */
   readonly open: OpenStored;
-  /** What the Pod was like a moment ago. */
+  /** The Pod's recent state. */
   readonly state: PodState;
-  /** What it is like now; undefined when it is gone. */
+  /** Returns the Pod's current state, or undefined if it was deleted. */
   readonly look: () => Promise<PodState | undefined>;
-  /** The stream that this reader shares; undefined for one that does not stay. */
+  /** The shared stream, or undefined for a reader that does not follow. */
   readonly live: LiveLog | undefined;
   readonly onClose: () => void;
 }
 
-/** How often a reader runs after a stream that is beyond its place. */
+/** How many times a reader tries to catch up with a stream that is past its position. */
 const maxRounds = 5;
 
-/** A place that was looked for: what was read before it was found, and where reading goes on. */
+/** The result of seeking to a position. It holds the lines read during the search, and where reading continues. */
 interface Begun {
   readonly at: Position | undefined;
   readonly early: readonly (readonly StoredLine[])[];
   readonly lines: AsyncGenerator<readonly StoredLine[]>;
 }
 
-/** The log of an agent that a node of the cluster keeps: what is stored is read alone, what comes is shared. */
+/** An agent's log on a cluster node. Each reader reads the stored lines separately, and new lines come from a shared stream. */
 export class PodLog implements AgentLog {
   readonly podUid: string;
   readonly #options: PodLogOptions;
-  /** The stream that is joined, and the place up to which it was handed on. */
+  /** The joined stream, and the position up to which it has been forwarded. */
   #joined: { readonly reader: LiveReader; at: Position | undefined } | undefined;
-  /** A place that was found, with the reading that goes on after it. */
+  /** A position that was found, with the read that continues after it. */
   #begun: Begun | undefined;
   #closed = false;
-  /** The latest look at the Pod, and whether it was used already. */
+  /** The Pod's latest state, and whether it has already been used. */
   #state: PodState;
   #isUsed = false;
 
@@ -61,7 +61,7 @@ export class PodLog implements AgentLog {
 
   async newest(run: string, sinceMs: number): Promise<Newest> {
     const found = await newest(this.#options.open, run, sinceMs, await this.#isRestarted());
-    // Joined now: what is printed from here on is not missed, should the Pod go at once.
+    // Join now, so that no later output is missed if the Pod is deleted immediately.
     if (this.#options.live !== undefined) await this.#joinAt(this.#options.live, found.end, sinceMs);
     return found;
   }
@@ -70,14 +70,14 @@ export class PodLog implements AgentLog {
     const at = storedAtOf(position, sinceMs);
     if (position !== undefined && at === undefined) return false;
     if (this.#joined !== undefined && this.#joined.at === position) return true;
-    // Who stays hears of what is missing from the numbers of the records.
+    // A follower detects missing records from their sequence numbers.
     if (this.#options.live !== undefined && (await this.#joinAtOnce(this.#options.live, position, sinceMs)))
       return true;
     const history = new History(this.#options.open, at, await this.#isRestarted());
     const lines = history.read();
     const early: (readonly StoredLine[])[] = [];
     let size = 0;
-    // What is read while the place is looked for is kept for those who go on from it.
+    // Keep the lines that are read during the search, for the read that continues from the position.
     for (let next = await lines.next(); !next.done; next = await lines.next()) {
       early.push(next.value);
       size += next.value.length;
@@ -118,7 +118,10 @@ export class PodLog implements AgentLog {
     return this.#options.live?.onGrowth(fn) ?? (() => {});
   }
 
-  /** The way from the agent over container runtime, node and API server has no end that could be seen, but that of the Pod. */
+  /**
+   * Output passes through the container runtime, the node and the API server. Only the end of the Pod shows that all of it has
+   * arrived.
+   */
   async settle(): Promise<boolean> {
     return this.#joined?.reader.ended() === "whole";
   }
@@ -132,7 +135,7 @@ export class PodLog implements AgentLog {
     this.#options.onClose();
   }
 
-  /** Reads what is stored from a place on, and joins the stream where that ends. */
+  /** Reads the stored lines from a position, and joins the stream where they end. */
   async *#join(live: LiveLog, run: string, from: Position | undefined, sinceMs: number): AsyncGenerator<LogBatch> {
     if (this.#begun === undefined && (await this.#joinAtOnce(live, from, sinceMs))) return;
     let at = from;
@@ -149,16 +152,16 @@ export class PodLog implements AgentLog {
   }
 
   /**
-   * Joins the stream without reading what is stored before, which the stream begins with: a node looks through all of a log for a
-   * place, each time that it is asked. What an agent printed before it was started again is in another log.
+   * Joins the stream without first reading the stored lines, which the stream starts with anyway. This saves a request, and a
+   * node scans the whole log for each request. Output from before an agent's restart is in another log.
    *
-   * @returns whether the stream goes on at that place
+   * @returns whether the stream continues at that position
    */
   async #joinAtOnce(live: LiveLog, at: Position | undefined, sinceMs: number): Promise<boolean> {
     return !(await this.#isRestarted()) && (await this.#joinAt(live, at, sinceMs));
   }
 
-  /** @returns whether the stream goes on at that place */
+  /** @returns whether the stream continues at that position */
   async #joinAt(live: LiveLog, at: Position | undefined, sinceMs: number): Promise<boolean> {
     this.#joined?.reader.leave();
     this.#joined = undefined;
@@ -181,7 +184,7 @@ export class PodLog implements AgentLog {
     }
   }
 
-  /** Whether there is a run of the agent before the present one: looked at anew for each reading, since it may begin again. */
+  /** Whether the agent has a previous container instance. This is rechecked for each read, because the agent may restart. */
   async #isRestarted(): Promise<boolean> {
     if (this.#isUsed) this.#state = (await this.#options.look()) ?? this.#state;
     this.#isUsed = true;
@@ -195,7 +198,7 @@ export class PodLog implements AgentLog {
   }
 }
 
-/** Where to begin. */
+/** Returns where to start reading. */
 const storedAtOf = (position: Position | undefined, sinceMs: number): StoredAt | undefined =>
   position === undefined ? beforeTime(sinceMs) : parsePosition(position);
 

@@ -13,13 +13,13 @@ export interface PodLogsDeps {
   readonly logger: Logger;
 }
 
-/** What all streams together may keep for slow readers, in bytes; and one of them at most and at least. */
+/** The total bytes that all streams may buffer for slow readers, and the maximum and minimum per stream. */
 const totalBytes = 64 * 1024 * 1024;
 const mostBytes = 4 * 1024 * 1024;
 const leastBytes = 256 * 1024;
 
 export interface PodLogs extends AgentLogs {
-  /** Streams from the API server that are open, and what waits in them for slow readers in bytes. */
+  /** Returns the number of open streams from the API server, and the bytes that they buffer for slow readers. */
   stats(): { readonly streams: number; readonly bytes: number };
 }
 

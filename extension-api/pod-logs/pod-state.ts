@@ -5,10 +5,10 @@ import { isNotFound } from "#kube/transport.ts";
 import type { PodId } from "../logs/ports.ts";
 import { storedError } from "./source.ts";
 
-/** What has to be known of a Pod to read its log. */
+/** The Pod state that is needed to read its log. */
 export interface PodState {
   readonly uid: string;
-  /** How often the agent's container was started again: of more than 0, the log of its run before is kept, too. */
+  /** The restart count of the agent's container. If it is above 0, the previous instance's log is also available. */
   readonly restarts: number;
 }
 

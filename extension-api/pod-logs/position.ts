@@ -5,9 +5,9 @@ import type { Position } from "../logs/ports.ts";
  * stores each line with the time at which the container runtime received it, in nanoseconds.
  */
 export interface StoredAt {
-  /** Nanoseconds since the epoch, 19 digits (until the year 2286): texts compare as the times do. */
+  /** Nanoseconds since the epoch, as 19 digits (until the year 2286), so the strings sort in time order. */
   readonly time: string;
-  /** From 1; more than 1 where several records were stored at once; 0 before the first of them. */
+  /** Counts from 1, and is higher if several records have the same timestamp. 0 means before the first of them. */
   readonly nth: number;
 }
 
@@ -15,7 +15,7 @@ const form = /^(\d{19})(?:\.(\d{1,6}))?$/;
 
 export const positionOf = ({ time, nth }: StoredAt): Position => (nth === 1 ? time : `${time}.${nth}`);
 
-/** Undefined for what no {@link positionOf} has written. */
+/** Returns undefined for a position that {@link positionOf} did not produce. */
 export function parsePosition(position: Position): StoredAt | undefined {
   const [, time, nth = "1"] = form.exec(position) ?? [];
   return time === undefined || nth === "0" ? undefined : { time, nth: Number(nth) };
@@ -26,18 +26,21 @@ export function compareStored(a: StoredAt, b: StoredAt): number {
   return a.nth - b.nth;
 }
 
-/** Before everything that was stored at a time or later, in milliseconds since the epoch; undefined: before everything. */
+/**
+ * Returns the position before all lines stored at or after a time, in milliseconds since the epoch. Undefined means the
+ * beginning of the log.
+ */
 export function beforeTime(ms: number): StoredAt | undefined {
   const second = Math.floor(ms / 1000);
   return second >= 1e9 ? { time: `${second}000000000`, nth: 0 } : undefined;
 }
 
-/** The whole second that a time is in, as the parameter `sinceTime`, which has no fractions. */
+/** Truncates a time to whole seconds for the `sinceTime` parameter, which has no fractions. */
 export function secondOf({ time }: Pick<StoredAt, "time">): string {
   return sinceTimeOf(Number(time.slice(0, 10)) * 1000);
 }
 
-/** RFC 3339 in whole seconds, not after the given milliseconds since the epoch. */
+/** Formats milliseconds since the epoch as RFC 3339, rounded down to whole seconds. */
 export function sinceTimeOf(ms: number): string {
   return `${new Date(Math.max(0, Math.floor(ms / 1000) * 1000)).toISOString().slice(0, 19)}Z`;
 }

@@ -8,7 +8,7 @@ import { LiveLog } from "./live.ts";
 const numbered = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, n) => `line ${from + n}`);
 const messages = (items: readonly LogItem[]) => items.map(({ message }) => message);
 
-/** A Run that goes on, on Pod p1. */
+/** Creates a running Run on Pod p1. */
 function going(): LogWorld {
   const world = new LogWorld("pods/log");
   world.run("a", world.on("p1"));
@@ -21,7 +21,7 @@ function print(world: LogWorld, from: number, to: number, message = (n: number) 
   world.pod("p1").print(text);
 }
 
-/** The Run ends, with the mark behind its last record. */
+/** Ends the Run, with the end marker after its last record. */
 function end(world: LogWorld, seq: number): void {
   world.pod("p1").print(world.line("a", seq, "", { stream: "system", last: true }));
   world.run("a", world.on("p1", { phase: "Succeeded" }));
@@ -53,7 +53,7 @@ test("one stream from the API server is shared by all followers of a Pod, and cl
   expect(world.podLogs.stats()).toEqual({ streams: 0, bytes: 0 });
 });
 
-test("who comes later gets what was before from the node, and goes on with the shared stream, without a gap", async () => {
+test("a late follower gets earlier lines from the node, and then joins the shared stream without a gap", async () => {
   const world = going();
   const first = await world.follow("a");
   const rest = first.rest();
@@ -67,7 +67,7 @@ test("who comes later gets what was before from the node, and goes on with the s
   expect(messages(await rest)).toEqual(numbered(1, 200));
 });
 
-test("who follows from the start asks the node once, and not for what was printed before the attempt began", async () => {
+test("following from the start makes one request to the node, and skips output from before the attempt", async () => {
   const world = new LogWorld("pods/log");
   world.pod("p1").print(world.line("other", 1, "long ago"));
   world.pod("p1").stored.pass(600_000);
@@ -83,7 +83,7 @@ test("who follows from the start asks the node once, and not for what was printe
   await followed.leave();
 });
 
-test("a stream that hangs when its Pod goes does not hold up what comes after it", async () => {
+test("a stream that hangs when its Pod is deleted does not block later output", async () => {
   const world = going();
   const followed = await world.follow("a");
   print(world, 1, 3);
@@ -94,7 +94,7 @@ test("a stream that hangs when its Pod goes does not hold up what comes after it
   expect(messages(await followed.rest())).toEqual(["two"]);
 });
 
-test("a stream that lost the end of a log is left for what the node has stored", async () => {
+test("a stream that lost the end of a log falls back to the node's stored log", async () => {
   const world = going();
   const followed = await world.follow("a");
   print(world, 1, 3);
@@ -105,7 +105,7 @@ test("a stream that lost the end of a log is left for what the node has stored",
   expect(messages(await followed.rest())).toEqual(numbered(4, 6));
 });
 
-test("200 followers on one Run share one stream within flat memory", async () => {
+test("200 followers of one Run share one stream with constant memory", async () => {
   const world = going();
   const followers = await Promise.all(Array.from({ length: 200 }, () => world.follow("a")));
   expect(world.pod("p1").open).toBe(1);
@@ -114,20 +114,20 @@ test("200 followers on one Run share one stream within flat memory", async () =>
     print(world, printed + 1, printed + 50, () => filler);
     const taken = await Promise.all(followers.map((followed) => take(followed, 50)));
     expect(taken.every((items) => items.every(({ message }) => message === filler))).toBe(true);
-    // All have taken everything: nothing of it is held any more, however much was printed.
+    // Every follower has consumed everything, so nothing is buffered, however much was printed.
     expect(world.podLogs.stats()).toEqual({ streams: 1, bytes: 0 });
   }
   end(world, 301);
   for (const followed of followers) expect(await followed.next()).toBeUndefined();
 });
 
-test("a slow follower is cut with a system record and resumes by its cursor; the others never wait for it", async () => {
+test("a slow follower is cut off with a system record and resumes by cursor, without delaying others", async () => {
   const world = going();
   const slow = await world.follow("a");
   const fast = await world.follow("a");
   print(world, 1, 10);
   expect(messages(await take(slow, 10))).toEqual(numbered(1, 10));
-  // More than may wait: 4 MiB.
+  // More than the 4 MiB buffer limit.
   const filler = "x".repeat(10_000);
   const rest = take(fast, 810);
   for (let n = 11; n <= 810; n += 100) print(world, n, n + 99, (each) => `line ${each} ${filler}`);
@@ -145,7 +145,7 @@ test("a slow follower is cut with a system record and resumes by its cursor; the
   expect(await fast.next()).toBeUndefined();
 });
 
-test("a stream that breaks is opened again where it broke: followers notice nothing", async () => {
+test("a broken stream is reopened at the same position, and followers notice nothing", async () => {
   const world = going();
   const rest = (await world.follow("a", { cursor: "start" })).rest();
   for (let n = 1; n <= 50; n++) {
@@ -159,7 +159,7 @@ test("a stream that breaks is opened again where it broke: followers notice noth
   expect(messages(await rest)).toEqual(numbered(1, 50));
 });
 
-test("an agent that is started again is followed into its next life, and what was before is still read", async () => {
+test("following continues across an agent restart, and earlier output is still read", async () => {
   const world = going();
   const rest = (await world.follow("a")).rest();
   print(world, 1, 5);
@@ -173,12 +173,12 @@ test("an agent that is started again is followed into its next life, and what wa
   expect(messages((await world.snapshot("a")).items)).toEqual(numbered(1, 9));
 });
 
-test("records that the node removed before they were read are told with their number, never passed over", async () => {
+test("records that the node removed before they were read are reported with their count", async () => {
   const world = going();
   print(world, 1, 5);
   const followed = await world.follow("a", { cursor: "start" });
   expect(messages(await take(followed, 5))).toEqual(numbered(1, 5));
-  // The node changes the file under its followers without having sent the rest of it.
+  // The node rotates the file without having sent the rest of it to its followers.
   print(world, 6, 8);
   world.pod("p1").stored.rotate();
   print(world, 9, 9);
@@ -189,7 +189,7 @@ test("records that the node removed before they were read are told with their nu
   });
   expect(next).toMatchObject({ stream: "stdout", message: "line 9" });
   await followed.leave();
-  // A connection that broke is made good as far as that can be: what is left comes, and a word of what does not.
+  // A broken connection recovers as far as possible. The remaining records arrive, with a message about the missing ones.
   const again = await world.follow("a", { cursor: gap?.cursor ?? "" });
   expect(messages(await take(again, 2))).toEqual([
     "3 records are missing here: the node removed them before they were read",
@@ -198,14 +198,14 @@ test("records that the node removed before they were read are told with their nu
   end(world, 10);
   world.run("a", world.on("p1", { phase: "Succeeded", completionTime: timestamp(world.pod("p1").stored.nowMs) }));
   expect(await again.rest()).toEqual([]);
-  // Who asks for a page after a cursor that is older than the file is told so at once.
+  // A snapshot request with a cursor that is older than the file fails immediately.
   await expect(world.snapshot("a", { cursor: gap?.cursor ?? "" })).rejects.toMatchObject({
     code: 410,
     reason: "Expired",
   });
 });
 
-test("who comes back after everything was removed is told that nothing more is kept", async () => {
+test("a client that returns after everything was removed is told that nothing is retained", async () => {
   const world = going();
   print(world, 1, 5);
   const followed = await world.follow("a", { cursor: "start" });
@@ -222,7 +222,7 @@ test("who comes back after everything was removed is told that nothing more is k
   expect(messages(rest)).toEqual([expect.stringMatching(/^no more output of attempt 1 is available: /)]);
 });
 
-test("a snapshot whose beginning the node removed says so where fewer records are left than asked for", async () => {
+test("a snapshot reports a removed beginning if fewer records remain than were requested", async () => {
   const world = going();
   print(world, 1, 20);
   world.pod("p1").stored.rotate();
@@ -235,7 +235,7 @@ test("a snapshot whose beginning the node removed says so where fewer records ar
   expect(messages((await world.snapshot("a", { tailLines: "2" })).items)).toEqual(["line 21", "line 22"]);
 });
 
-test("a Run whose records the node removed is told, also where the log of an earlier life of the agent is older than the Run", async () => {
+test("removed records are reported even if the agent's previous log is older than the Run", async () => {
   const world = going();
   const { stored } = world.pod("p1");
   world.pod("p1").print(world.line("other", 1, "of an earlier life"));
@@ -253,7 +253,7 @@ test("a Run whose records the node removed is told, also where the log of an ear
   ]);
 });
 
-test("the stream ends when the Run has ended and its last words are read, however late they come", async () => {
+test("the stream ends when the Run has ended and its final output is read, however late it arrives", async () => {
   const world = going();
   const followed = await world.follow("a");
   print(world, 1, 1);
@@ -266,7 +266,7 @@ test("the stream ends when the Run has ended and its last words are read, howeve
   expect(await followed.next()).toBeUndefined();
 });
 
-test("nothing is remembered of a Pod when its last follower has left", async () => {
+test("a Pod is forgotten when its last follower leaves", async () => {
   const world = going();
   const count = () => queryObjects(LiveLog, { format: "count" });
   const before = count();

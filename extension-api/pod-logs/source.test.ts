@@ -10,7 +10,7 @@ test.each([
   [status(400), NoSuchLogError],
   [status(500), PodLogUnreadableError],
   [new TransportError("cut"), PodLogUnreadableError],
-])("only a Pod that is not found has lost its log for good: %s", (cause, kind) => {
+])("only a Pod that is not found has lost its log permanently: %s", (cause, kind) => {
   const error = storedError(cause, "pod");
   expect([error.constructor, error.cause]).toEqual([kind, cause]);
 });

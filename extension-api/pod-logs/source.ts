@@ -9,32 +9,35 @@ export interface PodRef {
   readonly name: string;
 }
 
-/** Which lines of the agent's log are asked for; default all of the container that runs. */
+/** Selects lines of the agent's log. The default is all lines of the running container. */
 export interface StoredRange {
-  /** Of the container's run before its last restart. */
+  /** Selects the container instance before the last restart. */
   readonly previous?: boolean;
-  /** Goes on as long as the container runs. */
+  /** Keeps streaming while the container runs. */
   readonly follow?: boolean;
   readonly tailLines?: number;
-  /** No more than so many bytes from the beginning. */
+  /** The maximum number of bytes to read from the beginning. */
   readonly limitBytes?: number;
   /** RFC 3339 in whole seconds. */
   readonly sinceTime?: string | undefined;
 }
 
-/** How long a node may take to begin its answer, in milliseconds. */
+/** How long a node may take to start responding, in milliseconds. */
 const answerMs = 10_000;
 
-/** A piece of a busy log fills in this time at 13 MB/s; a fifth of the 50 ms that a line may take to its reader. In milliseconds. */
+/**
+ * The batching delay in milliseconds. A chunk of a busy log fills in this time at 13 MB/s, and it is a fifth of the 50 ms that a
+ * line may take to reach its reader.
+ */
 const gatherMs = 10;
 
-/** There is a Pod, but no such log: the container has not begun, or was never restarted. */
+/** The Pod exists but the log does not, because the container has not started or was never restarted. */
 export class NoSuchLogError extends Error {
   override readonly name = "NoSuchLogError";
 }
 
 /**
- * Opens the log of the agent of a Pod, with the time before each line. Resolves when the node has answered.
+ * Opens the log of a Pod's agent, with a timestamp before each line. Resolves when the node has responded.
  *
  * @throws PodGoneError, NoSuchLogError, LogUnavailableError
  */
@@ -70,7 +73,7 @@ export async function openStored(
   }
 }
 
-/** A connection that breaks is a log that cannot be read now. */
+/** Reports a broken connection as a log that is temporarily unavailable. */
 async function* unbroken(bytes: AsyncIterable<Buffer>, pod: string): AsyncGenerator<Buffer> {
   const iterator = bytes[Symbol.asyncIterator]();
   try {
@@ -87,7 +90,7 @@ async function* unbroken(bytes: AsyncIterable<Buffer>, pod: string): AsyncGenera
   }
 }
 
-/** What a failure of the API server or the node means for the log. */
+/** Converts a failure of the API server or the node to a log error. */
 export function storedError(error: unknown, pod: string): Error {
   const message = errorMessage(error);
   if (error instanceof StatusError && error.code === 404) {

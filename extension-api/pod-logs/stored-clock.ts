@@ -2,15 +2,15 @@
 const secondLength = 19;
 const zoneAt = 29;
 
-/** Reads the times before stored lines. Lines come in runs of the same second, so each second is understood once. */
+/** Parses the timestamps of stored lines. Consecutive lines often share a second, so each second is parsed only once. */
 export class StoredClock {
-  /** The latest second as it is written, and its zone. */
+  /** The latest second as it appears in the log, and its time zone. */
   #second = Buffer.alloc(0);
   #zone = Buffer.alloc(0);
-  /** The same as seconds since the epoch. */
+  /** The same time, in seconds since the epoch. */
   #epoch = "";
 
-  /** @returns nanoseconds since the epoch, 19 digits; undefined for what is no time */
+  /** @returns nanoseconds since the epoch as 19 digits, or undefined if the input is not a time */
   read(data: Buffer, start: number, end: number): string | undefined {
     if (!isSame(this.#second, data, start, start + secondLength) || !isSame(this.#zone, data, start + zoneAt, end)) {
       const text = data.toString("latin1", start, end);

@@ -8,13 +8,13 @@ const space = 0x20;
 const quote = 0x22;
 const opening = Buffer.from(recordOpening);
 
-/** Nothing that we want is longer, in bytes: a record has at most 16 KiB, the time before it 35. Longer lines are skipped. */
+/** Lines longer than this many bytes are skipped. A record has at most 16 KiB, and its timestamp prefix has 35 bytes. */
 const longestLine = 64 * 1024;
 
-/** Container runtimes cut lines into parts of 8 KiB or more; half of that is taken. */
+/** Container runtimes split lines into parts of at least 8 KiB. This assumes half of that. */
 const partBits = 12;
 
-/** Where the text begins after a time in UTC, by far the most frequent one: `2006-01-02T15:04:05.000000000Z `. */
+/** The offset of the text after a UTC timestamp, which is by far the most common form: `2006-01-02T15:04:05.000000000Z `. */
 const afterUtcTime = 31;
 const longestTime = 36;
 
@@ -31,8 +31,8 @@ export class StoredLine implements LogLine, StoredAt {
   #text = "";
 
   /**
-   * @param before the place of the record before it; nth 0 where there is none
-   * @param data has the record at `start`, `size` bytes long; it is kept until somebody asks for the text
+   * @param before the position of the previous record, with nth 0 if there is none
+   * @param data contains the record at `start`, with a length of `size` bytes. It is retained until the text is requested.
    */
   // biome-ignore lint/complexity/useMaxParams: made for every line of a log, where an object of options would be one more
   constructor(run: string, at: StoredAt, before: StoredAt, data: Buffer, start: number, size: number) {
@@ -63,25 +63,25 @@ export class StoredLine implements LogLine, StoredAt {
 }
 
 /**
- * Finds the records in what `pods/log` sends with `timestamps=true`, whatever the pieces are in which it arrives. All other
- * lines are words of the agent itself (its stderr comes in the same stream, and not quite in order): they count for nothing.
+ * Finds the records in the output of `pods/log` with `timestamps=true`, however it is split into chunks. All other lines are the
+ * agent's own messages and are ignored. The agent's stderr arrives in the same stream, not quite in order.
  */
 export class StoredLines {
   #rest: Buffer = Buffer.alloc(0);
-  /** The beginning of a line that is too long was dropped: so is its end. */
+  /** Set after the start of an overlong line was dropped, so that its end is dropped too. */
   #skipping = false;
-  /** The place of the latest record. */
+  /** The position of the latest record. */
   #last: StoredAt = { time: "", nth: 0 };
-  /** The UID that was met last: records of one Run come in runs. */
+  /** The most recent UID. Records of the same Run tend to be consecutive. */
   #run = "";
   #runBytes = Buffer.alloc(0);
   readonly #clock = new StoredClock();
-  /** At least as many as the lines in the files of the container runtime, which cuts long ones into parts. */
+  /** An upper bound on the number of lines in the container runtime's files, which split long lines into parts. */
   parts = 0;
 
   push(piece: Buffer): StoredLine[] {
     const found: StoredLine[] = [];
-    // Only the end of the line that waits is copied to it.
+    // Copy only the end of the pending line.
     const rest = this.#rest.length === 0 ? 0 : piece.indexOf(newline) + 1 || piece.length;
     if (rest > 0) this.#cut(Buffer.concat([this.#rest, piece.subarray(0, rest)]), found);
     if (rest < piece.length) this.#cut(piece.subarray(rest), found);
@@ -116,7 +116,7 @@ export class StoredLines {
     found.push(new StoredLine(this.#run, this.#last, before, data, text, end - text));
   }
 
-  /** @returns whether there is a UID in quotes */
+  /** @returns whether there is a quoted UID */
   #takeRun(data: Buffer, start: number, lineEnd: number): boolean {
     const last = this.#runBytes;
     const lastEnd = start + last.length;

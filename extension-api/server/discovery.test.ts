@@ -14,12 +14,12 @@ const forms: Record<string, { accept: string | undefined; want: string | undefin
   "another group": { accept: "application/json;g=other.k8s.io;v=v2;as=APIGroupDiscoveryList", want: undefined },
 };
 
-test.each(Object.entries(forms))("discovery is asked for as %s", (_, { accept, want }) => {
+test.each(Object.entries(forms))("discovery is requested as %s", (_, { accept, want }) => {
   expect(aggregatedForm(accept)).toBe(want);
   if (want === "v2" || want === "v2beta1") expect(aggregatedForm(aggregatedType(want))).toBe(want);
 });
 
-test("both forms of discovery say the same: runs without verbs, so that nobody lists them here, and get on its log", () => {
+test("both forms of discovery list runs without verbs, and the get verb on its log", () => {
   const list = groups.logs.discovery["/apis/logs.kruntimes.io/v1alpha1"];
   expect(list).toMatchObject({
     kind: "APIResourceList",
@@ -48,7 +48,7 @@ test("both forms of discovery say the same: runs without verbs, so that nobody l
   });
 });
 
-test("every reference in the OpenAPI documents leads somewhere", () => {
+test("every reference in the OpenAPI documents resolves", () => {
   const references = (document: object) => [...JSON.stringify(document).matchAll(/"\$ref":"#\/([^"]+)"/g)];
   for (const document of [openApiV2, openApiV3]) {
     expect(references(document).length).toBeGreaterThan(1);

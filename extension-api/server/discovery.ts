@@ -10,7 +10,7 @@ export const groupList = {
 const forms = ["v2", "v2beta1"] as const;
 export type AggregatedForm = (typeof forms)[number];
 
-/** The form of aggregated discovery that is asked for; undefined: none. */
+/** Returns the requested form of aggregated discovery, or undefined if none was requested. */
 export function aggregatedForm(accept: string | undefined): AggregatedForm | undefined {
   for (const range of (accept ?? "").split(",")) {
     const [type, ...parameters] = range.split(";").map((part) => part.trim());

@@ -2,7 +2,7 @@ import { by, type Metric, single } from "#process/metrics.ts";
 
 const prefix = "kruntimes_run_extension_api_";
 
-/** What the service counts. */
+/** The service's counters. */
 export class Counters {
   #answers: Record<string, number> = {};
   #records = 0;
@@ -26,7 +26,7 @@ export class Counters {
   }
 }
 
-/** What a scrape shows of the streams at this moment. */
+/** Returns the current stream metrics for a scrape. */
 export function streamMetrics(now: {
   readonly followers: number;
   readonly snapshots: number;

@@ -1,7 +1,7 @@
 import { installationFlag } from "#agent-link/flags.ts";
 import { choiceFlag, parseStrings, servingFlagNames, servingFlags } from "#process/flags.ts";
 
-/** The command line of the run-extension-api, as the chart writes it. */
+/** Parses the command line of the run-extension-api, which the Helm chart generates. */
 export function parseFlags(args: readonly string[]) {
   const component = "run-extension-api";
   const values = parseStrings(component, [...servingFlagNames, "installation", "sessions-require-create"], args);

@@ -20,7 +20,7 @@ afterEach(() => api.stop());
 
 const path = logPath(namespace, "a");
 
-test("the API server gets the log in the name of the user", async () => {
+test("the API server gets the log on behalf of the user", async () => {
   const { code, headers, body } = await api.ask(path);
   expect(code).toBe(200);
   expect(headers["content-type"]).toMatch("application/json");
@@ -50,7 +50,7 @@ const refused: Record<string, { client: Certificate | undefined; headers?: Recor
 };
 
 test.each(Object.entries(refused))(
-  "identity headers are believed over verified aggregation mTLS only: %s is refused",
+  "identity headers are trusted only over verified aggregation mTLS: %s is rejected",
   async (_, { client, headers, says }) => {
     for (const asked of [path, `${path}?follow=true`, "/apis", "/openapi/v2", "/nothing"]) {
       const { code, status } = await api.ask(asked, { client, ...(headers && { headers }) });
@@ -80,7 +80,7 @@ test("a caller may have as many groups as the API server lets through", async ()
   expect(code).toBe(200);
 });
 
-test("one reader cannot take all log streams: the others get theirs", async () => {
+test("one reader cannot use up all log streams", async () => {
   await api.stop();
   const small = new LogWorld("pods/log", { followers: 8, snapshots: 8 });
   small.run("b", small.on("p1"));
@@ -98,7 +98,7 @@ test("one reader cannot take all log streams: the others get theirs", async () =
   for (const asked of open) asked.on("error", () => {}).destroy();
 });
 
-test("callers who are not the API server are told so as long as they are few, and never keep it out", async () => {
+test("a few callers other than the API server get an error, and many cannot lock it out", async () => {
   const strangers = await Promise.all(
     Array.from({ length: 60 }, () => {
       const socket = connect({ host: "localhost", port: api.server.port, ca: api.ca });
@@ -116,11 +116,11 @@ test("callers who are not the API server are told so as long as they are few, an
   await expect.poll(() => api.ask(path, { client: undefined }).then(({ code }) => code, String)).toBe(401);
 });
 
-test("plain HTTP is no connection at all", async () => {
+test("a plain HTTP connection fails", async () => {
   await expect(fetch(`http://localhost:${api.server.port}${path}`)).rejects.toThrow();
 });
 
-test("an authority that is replaced is trusted at once, and the old one no more, on open connections, too", async () => {
+test("a new CA is trusted immediately and the old CA is distrusted, even on open connections", async () => {
   const nextCa = makeCertificate("front-proxy-ca-2");
   const next = makeCertificate("front-proxy-client", nextCa);
   const agent = new Agent({ keepAlive: true, maxSockets: 1, ca: api.ca, cert: frontProxy.cert, key: frontProxy.key });
@@ -145,7 +145,7 @@ test("an authority that is replaced is trusted at once, and the old one no more,
   agent.destroy();
 });
 
-test("names that are allowed change with the ConfigMap; an empty list allows all of the authority", async () => {
+test("the allowed names follow the ConfigMap, and an empty list allows any name that the CA signed", async () => {
   const other = makeCertificate("aggregator", frontProxyCa);
   api.server.useRequestHeaders({ ...requestHeaders, allowedNames: ["aggregator"] });
   expect((await api.ask(path, { client: other })).code).toBe(200);
@@ -219,7 +219,7 @@ test("a 409 Conflict means the Run's assigned Pod no longer exists, for a snapsh
   }
 });
 
-test("follow=true answers application/x-ndjson: each line is a record with a cursor, and a cursor resumes after its record", async () => {
+test("follow=true returns application/x-ndjson, and each record's cursor resumes after it", async () => {
   for (let n = 3; n <= 9; n++) world.pod("p1").print(world.line("a", n, `line ${n}`));
   const { headers, body } = await api.ask(`${path}?follow=true&cursor=start`);
   expect(headers["content-type"]).toBe("application/x-ndjson");
@@ -234,7 +234,7 @@ test("follow=true answers application/x-ndjson: each line is a record with a cur
   }
 });
 
-test("a replica that ends sends its followers away with a cursor, and takes no new ones", async () => {
+test("a replica that shuts down disconnects its followers with a cursor, and accepts no new ones", async () => {
   world.run("a", world.on("p1"));
   const following = api.ask(`${path}?follow=true`);
   await expect.poll(() => world.service.stats().followers).toBe(1);
@@ -252,6 +252,6 @@ test("a replica that ends sends its followers away with a cursor, and takes no n
   await expect.poll(() => world.podLogs.stats().streams).toBe(0);
 });
 
-test("discovery is also found with a slash at the end of its path", async () => {
+test("discovery also works with a trailing slash", async () => {
   expect((await api.ask("/apis/")).code).toBe(200);
 });

@@ -14,7 +14,7 @@ import type { RequestHeaders } from "./request-header.ts";
 
 declare module "fastify" {
   interface FastifyRequest {
-    /** Who asks: named by the API server. */
+    /** The caller, as identified by the API server. */
     caller: Caller;
   }
 }
@@ -22,37 +22,37 @@ declare module "fastify" {
 export type Api = FastifyInstance<Server>;
 
 export interface ServeApiOptions {
-  /** 0 takes a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
   readonly pair: KeyPair;
   readonly requestHeaders: RequestHeaders;
   readonly logger: Logger;
-  /** Adds what is served. */
+  /** Registers the routes. */
   readonly routes: (api: Api) => void;
-  /** Told the code of each answer when it begins. */
+  /** Called with the status code when each response starts. */
   readonly onAnswer: (code: number) => void;
 }
 
 export interface ApiServer {
   readonly port: number;
-  /** New connections are made with this pair. */
+  /** Uses this key pair for new connections. */
   useKeyPair(pair: KeyPair): void;
-  /** From now on connections have to prove this. */
+  /** Authenticates connections with this configuration from now on. */
   useRequestHeaders(headers: RequestHeaders): void;
-  /** Takes no new connections, lets answers under way be completed, and resolves when all are closed. */
+  /** Stops accepting connections, lets responses in progress finish, and resolves when all connections are closed. */
   close(): Promise<void>;
 }
 
-/** As much as an API server takes in headers: it passes on the groups of a user, who may have thousands. In bytes. */
+/** Matches the API server's header limit, in bytes. The API server forwards a user's groups, and there may be thousands. */
 const maxHeaderSize = 1024 * 1024;
 
-/** For 1,000 streams of each of two API servers, 1,000 sessions, and what else they ask. */
+/** Enough for 1,000 streams from each of two API servers, 1,000 sessions, and their other requests. */
 const maxConnections = 3500;
 
-/** Callers who are not the API server are told so, as long as they are few: each may send headers of the largest size. */
+/** Only this many callers other than the API server get an error response, because each may send headers of the maximum size. */
 const maxStrangers = 50;
 
-/** After so long without a byte the kernel begins to ask whether the other end still lives, in milliseconds. */
+/** The idle time after which the kernel starts sending keep-alive probes, in milliseconds. */
 const keepAliveProbeMs = 30_000;
 
 /**
@@ -71,7 +71,7 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
       ...serverTimeouts,
       maxHeaderSize,
       requestCert: true,
-      // Refused with a Status, so that people who call the Service by mistake are told why.
+      // Reject with a Status instead, so that users who call the Service by mistake learn why.
       rejectUnauthorized: false,
       keepAlive: true,
       keepAliveInitialDelay: keepAliveProbeMs,
@@ -93,7 +93,7 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
     const certificate = socket.getPeerX509Certificate();
     const name = certificate?.toLegacyObject().subject?.CN;
     const peer = {
-      // What was verified at the handshake counts only with the authorities of that time.
+      // The result of the handshake is valid only for the CAs that were trusted at that time.
       trusted:
         socket.authorized && certificate !== undefined && (known === undefined || isSignedBy(certificate, config)),
       name: typeof name === "string" ? name : undefined,
@@ -108,7 +108,7 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
     request.caller = callerOf(peerOf(request.raw.socket as TLSSocket), request.raw.headersDistinct, config);
     protect(reply.raw);
   });
-  // Nothing here has a body: what comes is thrown away.
+  // No route takes a body, so any body is discarded.
   api.removeAllContentTypeParsers();
   api.addContentTypeParser("*", (_request, payload, done) => {
     payload.resume();
@@ -128,7 +128,7 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
   options.routes(api);
 
   const { server } = api;
-  // Node would leave out what comes after the first 2,000, and the name of the user comes after the groups.
+  // Node would drop all headers after the first 2,000, and the user name comes after the groups.
   server.maxHeadersCount = 0;
   const listen = () => api.listen({ port: options.port, host: "::" });
   const served = await serving(server, { connections: maxConnections, logger, listen, close: () => api.close() });
@@ -158,7 +158,7 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
   };
 }
 
-/** Whether one of the authorities has signed the certificate itself; the chain was verified at the handshake. */
+/** Whether one of the CAs signed the certificate directly. The chain was verified during the handshake. */
 function isSignedBy(certificate: X509Certificate, { ca }: RequestHeaders): boolean {
   const authorities = ca.match(/-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g) ?? [];
   return authorities.some((pem) => {
@@ -170,7 +170,7 @@ function isSignedBy(certificate: X509Certificate, { ca }: RequestHeaders): boole
 const isFastifyError = (error: unknown): error is FastifyError =>
   error instanceof Error && String((error as Partial<FastifyError>).code).startsWith("FST_");
 
-/** What is wrong with a request before anybody has looked at it, such as a malformed path. */
+/** Converts an error that occurs before routing, such as a malformed path, to a Status. */
 function frameworkStatus({ statusCode = 400, message }: FastifyError): ApiStatus {
   return failure(statusCode, statusCode === 413 ? "RequestEntityTooLarge" : "BadRequest", message);
 }

@@ -5,7 +5,7 @@ const config = { ca: "", allowedNames: ["front-proxy"], username: ["x-remote-use
 const headers = { "x-remote-user": "ann", "x-remote-group": ["dev", "ops"] };
 const trusted = (name: string | undefined): Peer => ({ trusted: true, name });
 
-test("who asks is believed of the aggregation layer alone", () => {
+test("only the aggregation layer is trusted to identify the caller", () => {
   const ann = { user: "ann", groups: ["dev", "ops"] };
   expect(callerOf(trusted("front-proxy"), headers, config)).toEqual(ann);
   expect(callerOf(trusted("any"), headers, { ...config, allowedNames: [] })).toEqual(ann);

@@ -1,7 +1,7 @@
 import { failure, StatusError } from "#kube/transport.ts";
 import type { RequestHeaders } from "./request-header.ts";
 
-/** In whose name a request is made. */
+/** The user on whose behalf a request is made. */
 export interface Caller {
   readonly user: string;
   readonly groups: readonly string[];
@@ -10,11 +10,11 @@ export interface Caller {
   readonly extra?: Readonly<Record<string, readonly string[]>>;
 }
 
-/** What is known of the other end of a connection. */
+/** Information about the other end of a connection. */
 export interface Peer {
-  /** Its certificate is signed by an authority of the aggregation layer. */
+  /** Whether a CA of the aggregation layer signed its certificate. */
   readonly trusted: boolean;
-  /** Common name of that certificate; undefined without one. */
+  /** The common name of that certificate, or undefined if there is none. */
   readonly name: string | undefined;
 }
 

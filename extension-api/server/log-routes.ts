@@ -16,14 +16,14 @@ export interface LogRoutesDeps {
   readonly service: LogService;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Aborted when the process is to end: streams end with a word and a cursor. */
+  /** Aborted when the process is shutting down. Streams then end with a message and a cursor. */
   readonly ending: AbortSignal;
   readonly sent: (records: number, bytes: number) => void;
 }
 
 const methods = ["GET", "POST", "PUT", "PATCH", "DELETE"] as const;
 
-/** The routes of the group, its discovery and its OpenAPI. */
+/** Adds the group's routes, including discovery and OpenAPI. */
 export function addLogRoutes(api: Api, deps: LogRoutesDeps): void {
   api.get("/apis", (request, reply) => {
     const form = aggregatedForm(request.headers.accept);

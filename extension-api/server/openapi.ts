@@ -59,7 +59,7 @@ const log = "io.kruntimes.logs.v1alpha1.RunLog";
 
 const text = (description: string) => ({ type: "string", description });
 
-/** Schemas by their names; references begin with `prefix`. */
+/** Returns the schemas by name. References begin with `prefix`. */
 const schemas = (prefix: string) => ({
   [record]: {
     type: "object",

@@ -1,13 +1,13 @@
 import type { ConfigMap } from "#kube/builtin.ts";
 
-/** Where the API server publishes how its aggregation layer proves itself. */
+/** The ConfigMap in which the API server publishes how its aggregation layer authenticates. */
 export const requestHeaderConfig = { namespace: "kube-system", name: "extension-apiserver-authentication" } as const;
 
-/** How the aggregation layer of the API server proves itself, and in which headers it names the caller. */
+/** How the API server's aggregation layer authenticates, and which headers identify the caller. */
 export interface RequestHeaders {
-  /** PEM of the authorities that sign its client certificate. */
+  /** The CAs that sign its client certificate, as PEM. */
   readonly ca: string;
-  /** Common names of that certificate; none: every name is good. */
+  /** The allowed common names of that certificate. If empty, every name is allowed. */
   readonly allowedNames: readonly string[];
   /** Names of headers, in lower case. */
   readonly username: readonly string[];

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { sendStream } from "./send-stream.ts";
 
-/** A connection with room for so many writes. */
+/** A connection that can buffer a given number of writes. */
 class Connection extends EventEmitter {
   destroyed = false;
   ended = false;
@@ -32,7 +32,7 @@ class Connection extends EventEmitter {
 
 const item = (n: number): string => JSON.stringify({ seq: n });
 
-/** Counts how far it was read. */
+/** Generates batches, and counts how many were read. */
 function batches(count: number) {
   const source = { read: 0 };
   async function* all() {
@@ -44,7 +44,7 @@ function batches(count: number) {
   return { source, all: all() };
 }
 
-test("records go out one a line, and the stream ends with them", async () => {
+test("records are sent one per line, and the stream ends after them", async () => {
   const connection = new Connection(100);
   const counted: number[] = [];
   await sendStream(batches(2).all, connection, new VirtualClock(), (records) => counted.push(records));
@@ -53,7 +53,7 @@ test("records go out one a line, and the stream ends with them", async () => {
   expect({ ended: connection.ended, counted }).toEqual({ ended: true, counted: [2, 2] });
 });
 
-test("a reader who takes nothing holds up what is read for it, and is cut off after a minute", async () => {
+test("a stalled reader applies backpressure, and is cut off after a minute", async () => {
   const clock = new VirtualClock();
   const connection = new Connection(2);
   const { source, all } = batches(1000);
@@ -70,7 +70,7 @@ test("a reader who takes nothing holds up what is read for it, and is cut off af
   expect([connection.listenerCount("drain"), connection.listenerCount("close"), clock.pending]).toEqual([0, 0, 0]);
 });
 
-test("a reader who goes away ends the stream at once", async () => {
+test("a reader that disconnects ends the stream immediately", async () => {
   const clock = new VirtualClock();
   const connection = new Connection(1);
   const { source, all } = batches(10);
@@ -81,7 +81,7 @@ test("a reader who goes away ends the stream at once", async () => {
   expect({ read: source.read, pending: clock.pending }).toEqual({ read: 1, pending: 0 });
 });
 
-test("characters of several bytes go out whole", async () => {
+test("multi-byte characters are sent intact", async () => {
   const connection = new Connection(100);
   async function* one() {
     yield ['"grün"', '"😀"', '"a"'];

@@ -1,10 +1,10 @@
 import type { Clock } from "#kube/ports.ts";
 import type { Lines } from "../logs/items.ts";
 
-/** A reader who takes nothing for so long, while there is something for it, is cut off; in milliseconds. */
+/** A reader that consumes nothing for this many milliseconds while data is pending is disconnected. */
 const stalledMs = 60_000;
 
-/** Where a stream goes: what this file needs of a response of Node's HTTP server. */
+/** The destination of a stream. It is the part of Node's HTTP response that this module needs. */
 export interface Outgoing {
   readonly destroyed: boolean;
   write(bytes: Uint8Array): boolean;
@@ -35,7 +35,7 @@ export async function sendStream(
   outgoing.end();
 }
 
-/** Line by line: joined they would be a text that V8 gives pages of its own, which the kernel has to clear each time. */
+/** Encodes line by line. A joined string would get dedicated memory pages from V8, which the kernel has to clear each time. */
 function encode(lines: Lines): Buffer {
   const bytes = Buffer.allocUnsafe(lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0));
   let size = 0;
@@ -46,7 +46,7 @@ function encode(lines: Lines): Buffer {
   return bytes;
 }
 
-/** Resolves with true when there is room again, with false when the reader is gone or takes nothing. */
+/** Resolves with true when the buffer has drained, and with false if the reader disconnects or stalls. */
 function waitForDrain(outgoing: Outgoing, clock: Clock): Promise<boolean> {
   return new Promise((resolve) => {
     const settle = (has: boolean) => {

@@ -17,7 +17,7 @@ import { LogWorld } from "#test/support/log-world.ts";
 import { requireCreate } from "./session-permission.ts";
 import { addSessionRoutes } from "./session-routes.ts";
 
-test("a WebSocket of the API server is carried to the agent of the session, in both directions", async () => {
+test("a WebSocket from the API server is relayed to the session's agent in both directions", async () => {
   const plane = new ControlPlane();
   const session = await new SessionStage().open();
   const directory = await mkdtemp(`${tmpdir()}/session-`);

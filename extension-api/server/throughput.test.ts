@@ -1,4 +1,7 @@
-/** What decides how fast the log service is, over its real protocols; `npm run bench:logs` prints what that comes to. */
+/**
+ * Tests the factors that determine the log service's speed, over its real protocols. `npm run bench:logs` prints the actual
+ * numbers.
+ */
 import { createServer, type Server } from "node:http";
 import { get } from "node:https";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
@@ -19,7 +22,7 @@ const line = "a line of a build, of ordinary length: compiling module 1234 of 56
 const lines = 10_000;
 const now = Date.now();
 
-/** So many records as the kubelet sends them. */
+/** Returns the given number of records, in the form that the kubelet sends. */
 function stored(run: string, count: number, more: (n: number) => object = () => ({})): Buffer {
   const parts: string[] = [];
   for (let n = 1; n <= count; n++) {
@@ -60,7 +63,7 @@ beforeAll(async () => {
 });
 afterAll(() => kubernetes.close());
 
-test("a log is read once from the node, and goes to its follower in pieces of many records", async () => {
+test("a log is read once from the node, and sent to its follower in chunks of many records", async () => {
   const ports = { clock: systemClock, random: systemRandom, logger: silentLogger };
   const transport = httpTransport({ server: address, credentials: async () => ({ headers: {} }), ...ports });
   const status = { phase: "Succeeded" as const, attempt: 1, assignedPod: "p1", assignedPodUID: "p1" };
@@ -97,7 +100,7 @@ test("a log is read once from the node, and goes to its follower in pieces of ma
   await transport.close();
 });
 
-test("records of other Runs are skipped by their first bytes: of each only its time is made a text", () => {
+test("records of other Runs are skipped by their first bytes, and only their time is decoded", () => {
   const foreign = stored("0e7c3a52-91d2-4c53-8f0a-1b1f4d4f7a10", lines);
   const found = new StoredLines();
   const parse = vi.spyOn(JSON, "parse");

@@ -40,7 +40,7 @@ const watch = () =>
     ending.signal,
   );
 
-test("how the aggregation layer proves itself is read from its ConfigMap, and again at each change", async () => {
+test("the aggregation layer's configuration is read from its ConfigMap, and reread on each change", async () => {
   await client.of(configMaps).create({ metadata, data });
   expect(await watch()).toEqual({
     ca: pem("front"),
@@ -56,7 +56,7 @@ test("how the aggregation layer proves itself is read from its ConfigMap, and ag
   await change({ "requestheader-allowed-names": "[]" });
   await expect.poll(() => used.at(-1)?.allowedNames).toEqual([]);
 
-  // What concerns somebody else, or cannot be used, changes nothing.
+  // An unrelated or invalid change has no effect.
   await change({ "client-ca-file": pem("other") });
   await change({ "requestheader-client-ca-file": "" });
   await change({ "requestheader-client-ca-file": pem("last") });
@@ -64,7 +64,7 @@ test("how the aggregation layer proves itself is read from its ConfigMap, and ag
   expect(used).toHaveLength(3);
 });
 
-test("without the ConfigMap there is nobody to believe, and the service does not start", async () => {
+test("without the ConfigMap no caller can be trusted, and the service does not start", async () => {
   await expect(watch()).rejects.toThrow("there is no ConfigMap kube-system/extension-apiserver-authentication");
 });
 
@@ -84,8 +84,11 @@ const faults: Record<string, { change: Record<string, string>; says: string }> =
   },
 };
 
-test.each(Object.entries(faults))("a ConfigMap with %s is refused, and the member named", (_, { change, says }) => {
-  expect(() => parseRequestHeaders({ metadata: { ...metadata, uid: "uid" }, data: { ...data, ...change } })).toThrow(
-    says,
-  );
-});
+test.each(Object.entries(faults))(
+  "a ConfigMap with %s is rejected, and the error names the key",
+  (_, { change, says }) => {
+    expect(() => parseRequestHeaders({ metadata: { ...metadata, uid: "uid" }, data: { ...data, ...change } })).toThrow(
+      says,
+    );
+  },
+);

@@ -5,10 +5,10 @@ import type { Client } from "#kube/resource.ts";
 import { parseRequestHeaders, type RequestHeaders, requestHeaderConfig } from "./request-header.ts";
 
 /**
- * Follows what the API server publishes of its aggregation layer. Resolves with what there is now; `use` is called with each later
- * one. What cannot be used is logged, and the last one stays.
+ * Watches the configuration that the API server publishes for its aggregation layer. Resolves with the current configuration,
+ * and calls `use` with each later one. An invalid configuration is logged, and the previous one stays in effect.
  *
- * @throws Error when there is none that can be used
+ * @throws Error if there is no valid configuration
  */
 export async function watchRequestHeaders(
   deps: { readonly client: Client; readonly clock: Clock; readonly random: Random; readonly logger: Logger },

@@ -5,7 +5,7 @@ import { StatusError, type Transport, TransportError } from "#kube/transport.ts"
 import { AccessControl } from "./access.ts";
 import { tokenReviews } from "./token-review.ts";
 
-/** An API server that knows one token and some rights, and counts what it is asked. */
+/** An API server that knows one token and some permissions, and counts its requests. */
 function world() {
   const clock = new VirtualClock();
   const rights = new Set(["call a"]);
@@ -37,7 +37,7 @@ function world() {
   return { clock, rights, asked, state, access, call };
 }
 
-test("a token is somebody's, and calling is a right of its own; both are asked once for all calls of some seconds", async () => {
+test("the token and the separate permission to call are each reviewed once for several seconds of calls", async () => {
   const { call, asked } = world();
   expect(await Promise.all(Array.from({ length: 50 }, () => call("a")))).toEqual(Array(50).fill(200));
   expect(asked).toEqual(["tokenreviews", "subjectaccessreviews"]);
@@ -47,7 +47,7 @@ test("a token is somebody's, and calling is a right of its own; both are asked o
   expect(await call("a", "")).toBe(401);
 });
 
-test("a right that was taken away, and a token that was, are forgotten within seconds", async () => {
+test("a revoked permission or token stops working within seconds", async () => {
   const { call, rights, state, clock } = world();
   expect(await call("a")).toBe(200);
   rights.clear();
@@ -61,7 +61,7 @@ test("a right that was taken away, and a token that was, are forgotten within se
   expect(await call("a")).toBe(401);
 });
 
-test("while the API server does not answer nobody may do anything, and the next one asks again", async () => {
+test("requests are denied while the API server does not respond, and the next request asks again", async () => {
   const { call, state } = world();
   state.down = true;
   expect(await call("a")).toMatch("down");
@@ -69,7 +69,7 @@ test("while the API server does not answer nobody may do anything, and the next 
   expect(await call("a")).toBe(200);
 });
 
-test("what a refusal says tells which right is missing", async () => {
+test("a denial names the missing permission", async () => {
   const { access } = world();
   const user: Requester = { username: "ada", groups: ["team"] };
   await expect(access.demand(user, "call", { namespace: "n", name: "b" })).rejects.toThrow(

@@ -8,11 +8,11 @@ import { failure, StatusError, type Transport } from "#kube/transport.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import { Memo } from "./memo.ts";
 
-/** What the routes of the gateway ask for. Reading a Run includes none of them. */
+/** The permissions that the gateway's routes require. Permission to read a Run grants none of them. */
 const permissions = {
   call: { verb: "call", group, version },
   list: { verb: "list", group, version },
-  // The same as through the API server.
+  // The same permission as for sessions through the API server.
   "work in": { verb: "get", group: sessionsGroup, version: sessionsVersion, subresource: "session" },
   // Required in addition when the chart value sessions.requireCreate is set.
   "connect to": { verb: "create", group: sessionsGroup, version: sessionsVersion, subresource: "session" },
@@ -20,14 +20,14 @@ const permissions = {
 
 export type RunVerb = keyof typeof permissions;
 
-/** So long a yes holds, in milliseconds: a right that was taken away is forgotten within seconds. */
+/** How long an approval is cached, in milliseconds. A revoked permission stops working within seconds. */
 const yesMs = 5000;
 /** A denial is cached more briefly, because an administrator may be about to grant the permission. */
 const noMs = 1000;
 const maxEntries = 4096;
 /** Anyone can make up tokens. Their reviews must not crowd out the reviews for users whose tokens were accepted before. */
 const maxNewTokenReviews = 64;
-/** How long the API server has for a review, in milliseconds. */
+/** How long the API server may take for a review, in milliseconds. */
 const reviewTimeoutMs = 2000;
 
 /** Returns the user that a token belongs to, or undefined if the token is invalid. */
@@ -51,8 +51,8 @@ export class AccessControl {
   }
 
   /**
-   * @param authorization header of the request, or who was proven by a certificate
-   * @throws StatusError 401; 429 when too many new tokens are being reviewed
+   * @param authorization the request's header, or the user that a certificate authenticated
+   * @throws StatusError 401, or 429 if too many new tokens are being reviewed
    */
   async user(authorization: string | Requester | undefined): Promise<Requester> {
     if (typeof authorization === "object") return authorization;

@@ -4,7 +4,7 @@ import { offeredProtocols } from "#agent-link/session-relay.ts";
 import type { Requester } from "#kube/requester.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 
-/** A browser cannot give a WebSocket a header, so it offers its token as a subprotocol, as it does to Kubernetes. */
+/** A browser cannot set headers on a WebSocket, so it sends its token as a subprotocol, as it does for Kubernetes. */
 const tokenProtocol = "base64url.bearer.authorization.k8s.io.";
 
 /** Returns the `Authorization` value, however it was sent. @throws StatusError 400 if the request uses impersonation */
@@ -19,12 +19,15 @@ export function authorizationOf({ headers }: IncomingMessage): string | undefine
   return offered && `Bearer ${Buffer.from(offered.slice(tokenProtocol.length), "base64url")}`;
 }
 
-/** An authorization that is still to be reviewed, or the user of a verified certificate: its common name, with its organisations as groups. */
+/**
+ * Returns an authorization that still needs a review, or the user of a verified certificate. The user name is the common name,
+ * and the groups are the organizations.
+ */
 export function credentialsOf(request: IncomingMessage): string | Requester | undefined {
   const authorization = authorizationOf(request);
   const socket = request.socket as TLSSocket;
   if (authorization !== undefined || !socket.authorized) return authorization;
-  // A browser shows its certificate also for the pages of strangers.
+  // A browser also presents its certificate on requests from untrusted pages.
   if (request.headers.origin !== undefined || request.headers["sec-fetch-site"] !== undefined) return undefined;
   const { subject, valid_to: validTo } = socket.getPeerCertificate();
   // A connection may outlast its certificate.

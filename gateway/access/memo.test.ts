@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { VirtualClock } from "#kube/testing/virtual-clock.ts";
 import { Memo } from "./memo.ts";
 
-test("the oldest answers give way, so that callers cannot fill the memory", async () => {
+test("the oldest results are evicted, so that callers cannot fill the memory", async () => {
   const memo = new Memo<number>(new VirtualClock(), 3);
   let asked = 0;
   const ask = async () => ++asked;

@@ -1,6 +1,6 @@
 import type { Clock } from "#kube/ports.ts";
 
-/** Answers that are known for a short time; those who ask for the same one meanwhile share one question. */
+/** A short-lived cache of results. Concurrent callers for the same key share one lookup. */
 export class Memo<T> {
   readonly #clock: Clock;
   readonly #maxEntries: number;
@@ -20,7 +20,7 @@ export class Memo<T> {
     const known = this.#known.get(key);
     if (known !== undefined && now < known.until) return known.answer;
     const entry = { answer: ask(), until: Number.POSITIVE_INFINITY };
-    this.#known.delete(key); // the order of a Map is that of insertion
+    this.#known.delete(key); // a Map iterates in insertion order
     this.#known.set(key, entry);
     entry.answer.then(
       (answer) => {

@@ -1,4 +1,4 @@
-/** Adapter: connections to the agents of Pods, kept between calls. */
+/** An adapter that keeps connections to agents open between calls. */
 
 import type { Socket } from "node:net";
 import { type Dispatcher, Pool } from "undici";
@@ -6,9 +6,9 @@ import type { AgentLink, AgentPod } from "#agent-link/port.ts";
 import type { Clock } from "#kube/ports.ts";
 import type { FunctionEndpoint } from "./endpoints.ts";
 
-/** An agent that is not called for so long has no connections left, in milliseconds. */
+/** The connections to an agent are closed after this many milliseconds without a call. */
 const idleMs = 60_000;
-/** Calls at a time to one Pod; its functions have their own limits below that. */
+/** The maximum number of concurrent calls to one Pod. Its functions have their own, lower limits. */
 const connections = 256;
 
 interface Known {
@@ -27,7 +27,7 @@ export class AgentPools {
     this.#link = link;
   }
 
-  /** Sends a request to the agent that has a function. */
+  /** Sends a request to the agent that hosts a function. */
   send({ agent }: FunctionEndpoint, request: Dispatcher.DispatchOptions, reader: Dispatcher.DispatchHandler): void {
     this.#pool(agent).dispatch(request, reader);
   }
@@ -35,14 +35,14 @@ export class AgentPools {
   #pool(agent: AgentPod): Pool {
     const key = agent.uid;
     const known = this.#pools.get(key);
-    // New connections go by what was told last.
+    // New connections use the most recently published endpoint.
     if (known !== undefined) known.agent = agent;
     if (known !== undefined) return known.pool;
     const pool: Pool = new Pool("http://localhost", {
       connections,
       pipelining: 1,
       allowH2: false,
-      // How long a call may take is the business of its function.
+      // Each function enforces its own timeout.
       headersTimeout: 0,
       bodyTimeout: 0,
       connect: (_, done) => {

@@ -8,7 +8,7 @@ import type { Clock, Logger, Random } from "#kube/ports.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 
-/** Where a function takes calls. */
+/** The endpoint at which a function accepts calls. */
 export interface FunctionEndpoint {
   readonly runUid: string;
   readonly agent: AgentPod;
@@ -22,7 +22,7 @@ export interface ReadyFunction {
   readonly readySince?: string;
 }
 
-/** Knows the functions that are ready, by a watch: no call costs a request to the API server. */
+/** Tracks the ready functions with a watch, so that a call needs no request to the API server. */
 export class FunctionEndpoints {
   readonly #client: Client;
   readonly #ready: Informer<Run>;
@@ -37,7 +37,7 @@ export class FunctionEndpoints {
     this.#ready = createInformer(deps.client, runs, {
       ...deps,
       fieldSelector: "status.phase=Ready",
-      // Sources may be large, and nobody here reads them.
+      // Sources may be large, and the gateway does not read them.
       transform: ({ spec: { source: _, env: _env, ...spec }, ...run }) => ({ ...run, spec }),
     });
   }
@@ -48,13 +48,13 @@ export class FunctionEndpoints {
   }
 
   /**
-   * Where a function takes calls.
-   * @throws StatusError 404 when there is none of that name, 409 when it is not ready
+   * Returns a function's endpoint.
+   * @throws StatusError 404 if there is no function with that name, or 409 if it is not ready
    */
   async find(namespace: string, name: string): Promise<FunctionEndpoint> {
     const known = endpointOf(this.#ready.get(`${namespace}/${name}`));
     if (known !== undefined) return known;
-    // It may be so new that the watch has not told of it; otherwise this says what is the matter.
+    // The function may be too new for the watch to have delivered it. Otherwise this read explains the problem.
     const run = await orNothing(this.#client.of(runs).get({ namespace, name }));
     if (run?.spec.mode?.function === undefined) {
       const what =

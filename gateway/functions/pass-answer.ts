@@ -3,9 +3,9 @@ import type { Dispatcher } from "undici";
 import { callIdHeader } from "#api/gateway-api.ts";
 
 /**
- * Passes the answer of an agent on as it comes, without a stream in between: streams cost more than an empty handler does.
+ * Forwards an agent's response as it arrives, without an intermediate stream. Streams cost more than an empty handler does.
  *
- * @param begun is resolved when the answer begins, and rejected when there is none
+ * @param begun resolved when the response starts, and rejected if there is no response
  */
 export function passAnswer(
   reply: FastifyReply,
@@ -15,7 +15,7 @@ export function passAnswer(
   const { raw } = reply;
   return {
     onRequestStart(call) {
-      // A caller who leaves ends a handler that yields.
+      // A caller that disconnects ends a streaming handler.
       const leave = () => raw.writableEnded || call.abort(new Error("the caller disconnected"));
       if (raw.destroyed) leave();
       else raw.on("close", leave).on("drain", () => call.resume());

@@ -35,7 +35,7 @@ const withheld = new Set([
   "expect",
 ]);
 
-/** Calls of functions, and the list of those that are ready. */
+/** Adds the routes that call functions and list the ready functions. */
 export function addFunctionRoutes(gateway: FastifyInstance, deps: FunctionRouteDeps): void {
   const { access, places } = deps;
   const root = "/v1/namespaces/:namespace/functions";
@@ -51,13 +51,13 @@ export function addFunctionRoutes(gateway: FastifyInstance, deps: FunctionRouteD
   // The router removes a trailing slash, so the root path of a handler does not match the wildcard.
   for (const path of [`${root}/:name/http`, `${root}/:name/http/*`]) {
     gateway.all<Named>(path, { onRequest }, (request, reply) => {
-      // By its place: a function or a namespace may be called "http", too.
+      // Match by position, because a function or a namespace may also be named "http".
       return pass(deps, request, reply, `http/${/^(?:\/[^/?]*){6}\/?(.*)$/s.exec(request.url)?.[1] ?? ""}`);
     });
   }
 }
 
-/** Passes a request on to the agent that has the function, and its answer back. */
+/** Forwards a request to the agent that hosts the function, and relays its response. */
 async function pass(
   { places, agents, random }: FunctionRouteDeps,
   request: FastifyRequest<Named>,

@@ -6,7 +6,7 @@ import { drainRun, hasEnded } from "#sdk/runs/runs.ts";
 import type { AccessControl } from "../access/access.ts";
 import { addCollection, type TaskRouteDeps } from "../tasks/routes.ts";
 
-/** Sessions for SDKs and browsers: open, connect, close. */
+/** Adds the routes with which SDKs and browsers open, connect to and close sessions. */
 export function addSessionRoutes(
   gateway: FastifyInstance,
   deps: TaskRouteDeps & {

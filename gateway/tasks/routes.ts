@@ -21,7 +21,7 @@ export interface TaskRouteDeps {
   readonly callers: Callers;
   readonly clock: Clock;
   readonly random: Random;
-  /** Aborted when the gateway ends. */
+  /** Aborted when the gateway shuts down. */
   readonly ending: AbortSignal;
 }
 
@@ -30,7 +30,7 @@ interface Named {
   Querystring: { readonly wait?: string };
 }
 
-/** Proxies close connections on which nothing comes for a minute or so. */
+/** Proxies close connections that are idle for about a minute. */
 const longestWaitMs = 60_000;
 const heartbeatMs = 15_000;
 
@@ -42,18 +42,18 @@ const asCallerOf =
 /** How the Runs of one mode are created, waited for and ended. */
 export interface Collection {
   readonly mode: "task" | "session";
-  /** What `?wait=` waits for. */
+  /** The condition that `?wait=` waits for. */
   until(run: Run): boolean;
   end(name: string, scope: { readonly client: Client; readonly namespace: string }): Promise<Run>;
 }
 
-/** POST, GET and DELETE below `/tasks` or `/sessions`. */
+/** Adds the POST, GET and DELETE routes below `/tasks` or `/sessions`. */
 export function addCollection(gateway: FastifyInstance, { mode, until, end }: Collection, deps: TaskRouteDeps): void {
   const { clock, random, ending } = deps;
   const root = `/v1/namespaces/:namespace/${mode}s`;
   const asCaller = asCallerOf(deps);
 
-  /** The Run when it has got there, or as it is after the time. */
+  /** Returns the Run when it meets the condition, or in its current state after the timeout. */
   async function waited(run: Run, client: Client, waitMs: number, gone: AbortSignal): Promise<Run> {
     if (waitMs === 0) return run;
     const { name, namespace } = run.metadata;
@@ -101,7 +101,7 @@ export function addCollection(gateway: FastifyInstance, { mode, until, end }: Co
   );
 }
 
-/** Tasks for programs outside Kubernetes: submit, wait, follow, cancel, artifacts. */
+/** Adds the routes with which programs outside Kubernetes submit, wait for, follow and cancel tasks, and get their artifacts. */
 export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): void {
   const { clock } = deps;
   const root = "/v1/namespaces/:namespace/tasks";
@@ -115,7 +115,7 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
   gateway.get<Named>(`${root}/:name/events`, (request, reply) =>
     asCaller(request, async (client) => {
       const { namespace, name } = request.params;
-      await client.of(runs).get({ namespace, name }); // a refusal is an answer of its own, before the stream begins
+      await client.of(runs).get({ namespace, name }); // read first, so that a rejection is an ordinary response before the stream begins
       await follow({ namespace, name }, client, reply, deps);
       return reply;
     }),
@@ -162,7 +162,7 @@ async function submit(
   }
 }
 
-/** Each change as a server-sent event, to the end of the task. */
+/** Sends each change as a server-sent event, until the task ends. */
 async function follow(
   ref: { readonly namespace: string; readonly name: string },
   client: Client,
@@ -192,7 +192,7 @@ async function follow(
     await watchObject(runs, ref, { until, onChange, signal }, { client, clock, random });
     raw.end();
   } catch {
-    raw.destroy(); // it was deleted, or the right to see it was taken away: asking again tells
+    raw.destroy(); // it was deleted or the permission to see it was revoked, and a new request reveals which
   } finally {
     cancel();
   }

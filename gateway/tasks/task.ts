@@ -42,9 +42,9 @@ const keyForm = /^[\w.:+/=-]{1,255}$/;
 const digestAnnotation = "kruntimes.io/request-digest";
 
 /**
- * The Run for a submitted spec.
+ * Builds the Run for a submitted spec.
  *
- * @param key the caller's idempotency key: the same one gives the same name, so that the API server itself lets only one in
+ * @param key the caller's idempotency key. The same key yields the same name, so the API server itself admits only one Run.
  * @throws StatusError 400
  */
 export function runOf(
@@ -75,7 +75,10 @@ export function runOf(
   return { metadata, spec };
 }
 
-/** Whether a Run is what came of an earlier request with the same key. @throws StatusError 409 when that one wanted something else */
+/**
+ * Checks that a Run was created by an earlier request with the same key. @throws StatusError 409 if that request had different
+ * contents
+ */
 export function checkRepeated(before: Run, wanted: Unnamed<Run>): void {
   const digest = (run: Unnamed<Run>) => run.metadata.annotations?.[digestAnnotation];
   if (jsonEqual(digest(before), digest(wanted))) return;

@@ -5,20 +5,20 @@ import { isObject } from "#kube/json.ts";
 import { type Entry, text } from "./merge.ts";
 
 /**
- * The `authorization` header of a user with an `auth-provider` (`oidc` and those that kubectl has given up), by the library that
- * knows them. It is loaded only here, because that takes a third of a second.
+ * Returns the `authorization` header for a user with an `auth-provider` (`oidc`, and the providers that kubectl has dropped).
+ * The library that implements them is loaded only here, because that takes a third of a second.
  */
 export function authProvider(user: Entry): (renew: boolean) => Promise<string | undefined> {
   const provider = user.fields["auth-provider"];
   const config = isObject(provider) && isObject(provider.config) ? provider.config : {};
   const tokenFile = text(config.tokenFile);
-  // The library reads a token file once a minute; a token may be revoked sooner.
+  // The library rereads a token file only once a minute, but a token may be revoked sooner.
   if (tokenFile !== undefined) {
     return async () => `Bearer ${(await readFile(resolve(dirname(user.file), tokenFile), "utf8")).trim()}`;
   }
   let made: Promise<{ authorization: () => Promise<string | undefined> }> | undefined;
   return async (renew) => {
-    // The authenticators keep what they got; only new ones ask again before it expires.
+    // The authenticators cache their credentials, so only new instances fetch them again before they expire.
     if (made === undefined || renew) made = make(provider);
     return (await made).authorization();
   };

@@ -5,7 +5,7 @@ import { isObject } from "#kube/json.ts";
 import type { Clock } from "#kube/ports.ts";
 import { type Entry, type Fields, text } from "./merge.ts";
 
-/** What a credential plug-in gave: a token, a certificate with its key, or both. */
+/** The result of a credential plugin: a token, a certificate with its key, or both. */
 export interface ExecCredential {
   readonly token?: string | undefined;
   readonly cert?: string | undefined;
@@ -15,7 +15,7 @@ export interface ExecCredential {
 /** The timeout for a plugin, in milliseconds. A plugin may wait for the user to log in with a browser. */
 const pluginTimeoutMs = 10 * 60_000;
 
-/** What a plug-in prints is a token and a certificate; more than this is something else. */
+/** A plugin prints a token and a certificate, so larger output cannot be a credential. */
 const maxOutputBytes = 1024 * 1024;
 
 /**

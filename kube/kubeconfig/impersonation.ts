@@ -4,7 +4,7 @@ import { type Fields, text } from "./merge.ts";
 /** The characters allowed in a header name (RFC 9110, token), except `%`, which starts an escape. */
 const plain = /[!#$&'*+.^_`|~0-9A-Za-z-]/;
 
-/** Headers for `as`, `as-uid`, `as-groups` and `as-user-extra` of a user. */
+/** Returns the headers for a user's `as`, `as-uid`, `as-groups` and `as-user-extra`. */
 export function impersonationHeaders(user: Fields): Record<string, string | string[]> {
   const name = text(user.as);
   if (name === undefined) {
@@ -30,7 +30,7 @@ export function impersonationHeaders(user: Fields): Record<string, string | stri
 
 const texts = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
 
-/** As `headerKeyEscape` of client-go: the API server reads `%` escapes in these names. */
+/** Matches client-go's `headerKeyEscape`. The API server decodes `%` escapes in these names. */
 function escaped(key: string): string {
   return [...Buffer.from(key.toLowerCase())]
     .map((byte) => {

@@ -2,13 +2,13 @@ import { isObject } from "#kube/json.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** A cluster, user or context, and the file that has it: relative paths in it belong to that file. */
+/** A cluster, user or context, and the file that defines it. Relative paths are resolved against that file. */
 export interface Entry {
   readonly file: string;
   readonly fields: Fields;
 }
 
-/** One kubeconfig, made of one file or several. */
+/** A kubeconfig that was merged from one or more files. */
 export interface Kubeconfig {
   readonly clusters: ReadonlyMap<string, Entry>;
   readonly users: ReadonlyMap<string, Entry>;
@@ -17,11 +17,11 @@ export interface Kubeconfig {
 }
 
 /**
- * Merges kubeconfig files as `Load` of client-go's `tools/clientcmd/loader.go` does: the first file that has a name, or sets
- * `current-context`, wins, and nothing of a later entry of that name is used.
+ * Merges kubeconfig files like `Load` in client-go's `tools/clientcmd/loader.go`. The first file that defines a name or sets
+ * `current-context` wins, and later entries with that name are ignored.
  *
- * @param files their contents as read from YAML, in the order of `$KUBECONFIG`
- * @throws Error that names the file and the member which is not what a kubeconfig has
+ * @param files their parsed YAML contents, in the order of `$KUBECONFIG`
+ * @throws Error that names the file and the invalid field
  */
 export function mergeKubeconfigs(files: readonly { readonly file: string; readonly value: unknown }[]): Kubeconfig {
   const clusters = new Map<string, Entry>();
@@ -29,7 +29,7 @@ export function mergeKubeconfigs(files: readonly { readonly file: string; readon
   const contexts = new Map<string, Entry>();
   let currentContext: string | undefined;
   for (const { file, value } of files) {
-    // An empty file is what `kubectl config` begins with.
+    // `kubectl config` starts with an empty file.
     if (value === null || value === undefined) continue;
     if (!isObject(value)) throw new Error(`the kubeconfig ${file} cannot be read: it is not a mapping`);
     add(clusters, file, value, "clusters", "cluster");

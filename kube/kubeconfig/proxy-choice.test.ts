@@ -36,7 +36,7 @@ test.each([
   expect(proxyFor(server, proxyUrl, environment)?.href).toBe(expected);
 });
 
-test("a proxy of another kind is refused by name", () => {
+test("an unsupported kind of proxy is rejected by name", () => {
   expect(() => proxyFor(api, "ftp://proxy", {})).toThrow(
     "proxy-url in the kubeconfig has the scheme ftp; use http, https or socks5",
   );

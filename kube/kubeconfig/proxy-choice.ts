@@ -29,7 +29,7 @@ function parsed(value: string, where: string): URL {
   return url;
 }
 
-/** Whether requests go through the proxy of the environment. */
+/** Whether requests use the proxy from the environment. */
 function usesProxy(url: URL, noProxy: string): boolean {
   const host = url.hostname.replace(/^\[|\]$/g, "").toLowerCase();
   const port = url.port || (url.protocol === "http:" ? "80" : "443");
@@ -49,7 +49,7 @@ function covers(rule: string, host: string, port: string, family: number): boole
   if (only !== undefined && only !== port) return false;
   const plain = name.replace(/^\[|\]$/g, "").replace(/^\*\./, ".");
   if (plain === host) return true;
-  // `example.com` covers its subdomains too, `.example.com` only those.
+  // `example.com` also matches its subdomains, and `.example.com` matches only the subdomains.
   return family === 0 && host.endsWith(plain.startsWith(".") ? plain : `.${plain}`);
 }
 

@@ -1,7 +1,7 @@
-/** Waiting in tests, by real time. */
+/** Helpers for waiting in real time in tests. */
 import { setTimeout as wait } from "node:timers/promises";
 
-/** Awaits a condition: returns what `probe` returns once that is truthy, or fails after `deadlineMs`. */
+/** Waits until `probe` returns a truthy value, and returns that value. Fails after `deadlineMs`. */
 export async function eventually<T>(what: string, probe: () => T | Promise<T>, deadlineMs = 5000): Promise<T> {
   const end = performance.now() + deadlineMs;
   for (;;) {

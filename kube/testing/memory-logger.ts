@@ -1,6 +1,6 @@
 import type { Logger } from "#kube/ports.ts";
 
-/** A log whose lines a test can read: `{level, message, ...fields}`. */
+/** A logger whose lines a test can read, as `{level, message, ...fields}`. */
 export function memoryLogger(): Logger & { readonly lines: Readonly<Record<string, unknown>>[] } {
   const lines: Record<string, unknown>[] = [];
   const at =

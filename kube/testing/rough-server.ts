@@ -4,7 +4,7 @@ import type { AddressInfo, Socket } from "node:net";
 import { parsePath, TinyApi } from "#kube/testing/tiny-api.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 
-/** What a server does to one request; `serve` answers it as a good server would. */
+/** How the server handles one request. `serve` responds as a well-behaved server would. */
 export type Behaviour = (context: {
   readonly request: ApiRequest;
   readonly incoming: IncomingMessage;
@@ -13,14 +13,14 @@ export type Behaviour = (context: {
 }) => void | Promise<void>;
 
 /**
- * A real HTTP server in front of a {@link TinyApi} that misbehaves on demand: {@link next} says how the next matching
- * request is treated, the `...Watches` methods treat the watches that are open.
+ * A real HTTP server in front of a {@link TinyApi} that misbehaves on demand. {@link next} sets the behavior for the next
+ * matching request, and the `...Watches` methods act on the open watches.
  */
 export class RoughServer {
   readonly api = new TinyApi();
   /** TCP connections accepted since the start. */
   connections = 0;
-  /** All requests, also those that a behaviour swallowed. */
+  /** All requests, including those that a behavior swallowed. */
   readonly received: { readonly request: ApiRequest; readonly incoming: IncomingMessage }[] = [];
   readonly #sockets = new Set<Socket>();
   readonly #watches = new Set<{ response: ServerResponse; silent: boolean }>();
@@ -59,12 +59,12 @@ export class RoughServer {
     return this.#watches.size;
   }
 
-  /** Requests so far that were lists, or watches. */
+  /** Returns the number of list or watch requests so far. */
   count(kind: "list" | "watch"): number {
     return this.received.filter(({ request }) => (kind === "list" ? isList : isWatch)(request)).length;
   }
 
-  /** Treats the next request that matches once; with `times`, that many. */
+  /** Applies a behavior to the next matching request, or to the next `times` requests. */
   next(matches: (request: ApiRequest) => boolean, act: Behaviour, times = 1): void {
     for (let i = 0; i < times; i++) this.#behaviours.push({ matches, act, always: false });
   }

@@ -1,8 +1,8 @@
 import type { Random } from "#kube/ports.ts";
 
 /**
- * A repeatable source of randomness: the same seed gives the same numbers on every machine (sfc32, seeded by
- * splitmix32). Not for secrets.
+ * Creates a deterministic source of randomness. The same seed gives the same numbers on every machine (sfc32, seeded by
+ * splitmix32). Do not use it for secrets.
  */
 export function seededRandom(seed: number): Random {
   let mixed = seed >>> 0;

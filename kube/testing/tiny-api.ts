@@ -18,14 +18,14 @@ interface Address {
 }
 
 /**
- * As much of an API server as the tests of this folder need: one store for all kinds, versions, uids, preconditions,
- * paging of a snapshot, watch with history, bookmarks on demand, 410 after compaction, finalizers. No schemas.
+ * A minimal API server for the tests in this folder. It has one store for all kinds, and supports versions, uids, preconditions,
+ * snapshot paging, watches with history, bookmarks on demand, 410 after compaction, and finalizers. It has no schemas.
  */
 export class TinyApi implements ApiHandler {
   readonly requests: ApiRequest[] = [];
-  /** Called before each request; may throw, or delay it. */
+  /** Called before each request. It may throw or delay the request. */
   before: (request: ApiRequest) => void | Promise<void> = () => {};
-  /** Called with each answer before it is sent; throwing here loses the answer of a write that took effect. */
+  /** Called before each response is sent. Throwing here simulates a lost response to a write that took effect. */
   after: (request: ApiRequest) => void | Promise<void> = () => {};
   readonly #objects = new Map<string, KubeObject>();
   readonly #history: Recorded[] = [];
@@ -46,7 +46,7 @@ export class TinyApi implements ApiHandler {
     return this.#listeners.size;
   }
 
-  /** Forgets the history: a watch from an older version gets 410, as does the next page of a list. */
+  /** Discards the history, so that a watch from an older version gets 410, as does the next page of a list. */
   compact(): void {
     this.#compacted = this.#version;
     this.#history.length = 0;
@@ -59,7 +59,7 @@ export class TinyApi implements ApiHandler {
     this.#wake();
   }
 
-  /** Moves the version without an event, as changes of other kinds do. */
+  /** Advances the version without an event, as changes to other kinds do. */
   skip(versions: number): void {
     this.#version += versions;
   }
@@ -212,7 +212,7 @@ export class TinyApi implements ApiHandler {
   }
 }
 
-/** Where a stored object lives; a symbol, so that it never travels. */
+/** The key of a stored object's collection. It is a symbol, so it is never serialized. */
 const COLLECTION = Symbol("collection");
 
 function isIn(object: KubeObject, collection: string, namespace: string | undefined): boolean {
@@ -222,7 +222,7 @@ function isIn(object: KubeObject, collection: string, namespace: string | undefi
 
 const strip = (object: KubeObject): KubeObject => deepFreeze(copyJson(object));
 
-/** `/api/v1/namespaces/NS/PLURAL/NAME/SUB`, with or without namespace, name and subresource. */
+/** Parses `/api/v1/namespaces/NS/PLURAL/NAME/SUB`, in which the namespace, name and subresource are optional. */
 export function parsePath(path: string): Address {
   const parts = path.split("/").slice(1);
   const group = parts.splice(0, parts[0] === "api" ? 2 : 3).join("/");

@@ -1,4 +1,4 @@
-/** Time under control, for tests and simulation. An adapter: it gives way to pending promises with `setImmediate`. */
+/** A controllable clock for tests and simulation. It is an adapter, because it yields to pending promises with `setImmediate`. */
 import { setImmediate as turn } from "node:timers/promises";
 import { Heap } from "#kube/heap.ts";
 import type { Cancel, Clock } from "#kube/ports.ts";
@@ -18,15 +18,15 @@ interface Timer {
  * them continue between timers, which suits tests of asynchronous code.
  */
 export class VirtualClock implements Clock {
-  /** Milliseconds since this clock was made; timers live on this scale. */
+  /** The milliseconds since this clock was created. Timers use this scale. */
   #elapsed = 0;
-  /** Wall clock minus elapsed time; changes only by {@link jump}. */
+  /** The wall-clock time minus the elapsed time. Only {@link jump} changes it. */
   #offset: number;
   #order = 0;
   #cancelled = 0;
   readonly #timers = new Heap<Timer>((a, b) => a.due < b.due || (a.due === b.due && a.order < b.order));
 
-  /** @param start wall clock at the beginning; default 2026-01-01T00:00:00Z. */
+  /** @param start the initial wall-clock time. Defaults to 2026-01-01T00:00:00Z. */
   constructor(start = 1_767_225_600_000) {
     this.#offset = start;
   }
@@ -46,7 +46,7 @@ export class VirtualClock implements Clock {
       if (timer.cancelled) return;
       timer.cancelled = true;
       this.#cancelled++;
-      // Most timers are deadlines that are cancelled long before they are due: they must not pile up.
+      // Most timers are deadlines that are cancelled long before they are due, and they must not pile up.
       if (this.#cancelled > 1000 && this.#cancelled * 2 > this.#timers.size) {
         this.#timers.retain((one) => !one.cancelled);
         this.#cancelled = 0;
@@ -54,18 +54,18 @@ export class VirtualClock implements Clock {
     };
   }
 
-  /** How many timers wait. */
+  /** The number of pending timers. */
   get pending(): number {
     return this.#timers.size - this.#cancelled;
   }
 
-  /** Wall clock at which the next timer fires, or undefined when none waits. */
+  /** Returns the wall-clock time of the next timer, or undefined if no timer is pending. */
   nextDue(): number | undefined {
     const timer = this.#next();
     return timer === undefined ? undefined : timer.due + this.#offset;
   }
 
-  /** Moves time to the next timer and fires it; false when none waits. */
+  /** Advances to the next timer and fires it. Returns false if no timer is pending. */
   runNext(): boolean {
     const timer = this.#next();
     if (timer === undefined) return false;
@@ -73,19 +73,19 @@ export class VirtualClock implements Clock {
     return true;
   }
 
-  /** Moves time forward by `ms` and fires what becomes due, including timers set meanwhile. */
+  /** Advances by `ms` and fires the timers that become due, including timers that are set in the meantime. */
   advance(ms: number): void {
     const target = this.#elapsed + ms;
     for (let timer = this.#next(); timer !== undefined && timer.due <= target; timer = this.#next()) this.#fire(timer);
     this.#elapsed = target;
   }
 
-  /** Like {@link advance}, to a wall clock time; does nothing for a time in the past. */
+  /** Like {@link advance}, but advances to a wall-clock time. Does nothing for a time in the past. */
   advanceTo(time: number): void {
     if (time > this.now()) this.advance(time - this.now());
   }
 
-  /** Lets everything that waits for promises only (no timers, no I/O) run to its end. */
+  /** Lets all work that waits only for promises, and not for timers or I/O, run to completion. */
   async settle(): Promise<void> {
     await turn();
   }
@@ -101,7 +101,7 @@ export class VirtualClock implements Clock {
     this.#elapsed = target;
   }
 
-  /** Sets the wall clock forward or back, as an administrator or NTP does; timers keep their distance. */
+  /** Sets the wall clock forward or back, as an administrator or NTP would. Timers keep their remaining time. */
   jump(ms: number): void {
     this.#offset += ms;
   }
@@ -117,7 +117,7 @@ export class VirtualClock implements Clock {
   #fire(timer: Timer): void {
     this.#timers.pop();
     this.#elapsed = Math.max(this.#elapsed, timer.due);
-    // Fired counts as over: cancelling it later must not count as a waiting timer that went away.
+    // Mark a fired timer as cancelled, so that cancelling it later does not count as removing a pending timer.
     timer.cancelled = true;
     timer.fn();
   }

@@ -28,7 +28,7 @@ export function parseRule(rule: string): ParsedRule {
     const before = tokens[index - 1];
     const after = tokens[index + 1];
     if (text === "[" && (isName(before) || before === "]" || before === ")") && before !== "in") {
-      faults.push("only literal maps are indexed"); // a list may be shorter, and its items cost more
+      faults.push("only literal maps are indexed"); // a list may be too short for the index, and accessing its items costs more
     }
     if (!isName(text)) continue;
     if (before === ".") {
@@ -51,7 +51,7 @@ function split(rule: string): { tokens: string[]; rest: string } {
   return { tokens, rest: rule.slice(end).trim() };
 }
 
-/** Kubernetes writes reserved words and odd characters of field names so that CEL can read them. */
+/** Kubernetes escapes reserved words and special characters in field names so that CEL can read them. */
 function fieldName(name: string): string {
   const word = /^__([a-z]+)__$/.exec(name);
   if (word?.[1] !== undefined) return word[1];

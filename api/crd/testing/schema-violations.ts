@@ -6,7 +6,7 @@ export interface SchemaViolation {
   readonly violation: string;
 }
 
-/** All nodes of a schema with their paths, the root first. */
+/** Returns all nodes of a schema with their paths, starting with the root. */
 export function walk(node: Structural, path = "$"): { node: Structural; path: string }[] {
   return [
     { node, path },

@@ -20,7 +20,7 @@ export function onUnauthorized(handler: () => Promise<void>): void {
   checkLogin = handler;
 }
 
-/** Asks the console's server, and repeats the request once after a 401 if that is safe. @throws RefusedError */
+/** Sends a request to the console's server, and retries it once after a 401 if that is safe. @throws RefusedError */
 export async function ask<T>(method: Method, path: string, body?: unknown): Promise<T> {
   try {
     return await send<T>(method, path, body);
@@ -54,6 +54,6 @@ function refusalIn(text: string, code: number): Refusal {
   }
 }
 
-/** `/api/KIND/part/part`, each part encoded. */
+/** Builds `/api/KIND/part/part`, with each part encoded. */
 export const pathTo = (kind: string, ...parts: readonly string[]) =>
   ["/api", kind, ...parts.map(encodeURIComponent)].join("/");

@@ -1,15 +1,15 @@
-/** Time and timers of the browser; the rest of the page takes them from here. */
+/** The browser's clock and timers. The rest of the page uses them only through this module. */
 import { signal } from "@preact/signals";
 
 export const now = (): number => Date.now();
 
-/** Calls `fn` once after `ms` milliseconds. @returns cancels it */
+/** Calls `fn` once after `ms` milliseconds. @returns a function that cancels the timer */
 export function after(ms: number, fn: () => void): () => void {
   const timer = setTimeout(fn, ms);
   return () => clearTimeout(timer);
 }
 
-/** The time, once a second while the page can be seen: for durations of what still runs. */
+/** The current time, updated every second while the page is visible. Used for the durations of running work. */
 export const ticking = signal(now());
 
 setInterval(() => {

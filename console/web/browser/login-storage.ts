@@ -1,4 +1,4 @@
-/** What the tabs of one browser share about a login. */
+/** The login state that the tabs of one browser share. */
 import { type LoginHandover, loginHandoverName, type OverflowCookies } from "#console/protocol.ts";
 
 /** Stores the parts of a large login that the server cannot set in response headers. */
@@ -12,7 +12,7 @@ export async function storeCookies({ cookies }: OverflowCookies): Promise<void> 
   );
 }
 
-/** What single sign-on has put into this page, if it is the page that the identity provider redirected to. */
+/** Returns the data that single sign-on embedded in this page, if the identity provider redirected to it. */
 export function loginHandover(): LoginHandover | undefined {
   const meta = document.querySelector<HTMLMetaElement>(`meta[name=${loginHandoverName}]`);
   return meta === null ? undefined : (JSON.parse(decodeURIComponent(meta.content)) as LoginHandover);

@@ -1,13 +1,13 @@
 import { useEffect } from "preact/hooks";
 
-/** Names the page in tabs and histories, and for those who hear it. */
+/** Sets the page title for tabs, the browser history and screen readers. */
 export function useTitle(title: string): void {
   useEffect(() => {
     document.title = `${title} · kruntimes`;
   }, [title]);
 }
 
-/** `/` leads to the search, as on many pages; not from where people type. */
+/** `/` focuses the search field, as on many sites, unless the user is typing in a field. */
 addEventListener("keydown", (event) => {
   const { key, target, ctrlKey, metaKey, altKey } = event;
   if (key !== "/" || ctrlKey || metaKey || altKey) return;

@@ -7,13 +7,13 @@ import { follow } from "./connection.ts";
 export interface Objects<T extends KubeObject> {
   /** By `namespace/name`. */
   readonly objects: ReadonlyMap<string, T>;
-  /** Whether everything there is has come. */
+  /** Whether all existing objects have arrived. */
   readonly synced: boolean;
-  /** Why nothing (more) comes. */
+  /** The error that prevented or ended the updates. */
   readonly error?: ApiStatus;
 }
 
-/** Parts of a long list that come within this time are shown together, in milliseconds. */
+/** Parts of a long list that arrive within this many milliseconds are shown together. */
 const gatherMs = 1000;
 
 const none = { objects: new Map<string, never>(), synced: false } as const;
@@ -30,7 +30,7 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
     const selected = JSON.parse(key) as Selection;
     const objects = new Map<string, T>();
     let synced = false;
-    /** ServerMessage since the connection was made again; what is not among it is gone. */
+    /** The objects received since the last reconnect. Any other object has been deleted. */
     let anew: Set<string> | undefined;
     let error: ApiStatus | undefined;
     let cancel: (() => void) | undefined;
@@ -57,7 +57,7 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
           synced = true;
         }
         error = serverMessage.error;
-        // The beginning of a long list is shown at once, and the rest together: each part would move all rows.
+        // Show the start of a long list immediately and the rest in one batch, because each part would move all rows.
         const isFirst = objects.size === (serverMessage.set ?? []).length;
         if (synced || isFirst || error !== undefined) publish();
         else cancel ??= after(gatherMs, publish);
@@ -68,11 +68,11 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
       leave();
     };
   }, [key]);
-  // What another selection has brought is not shown for this one.
+  // Do not show objects that were received for a different selection.
   return state.key === key ? state.value : none;
 }
 
-/** One object; `gone` once it is known that there is none. */
+/** Watches one object. `gone` is set once the object is known not to exist. */
 export function useObject<T extends KubeObject>(
   selection: Selection & { readonly name: string },
 ): { readonly object?: T; readonly gone: boolean; readonly error?: ApiStatus } {

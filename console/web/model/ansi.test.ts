@@ -7,7 +7,7 @@ test("a line without codes is one piece of text", () => {
   expect(piecesOf("plain <b>text</b>")).toEqual([{ text: "plain <b>text</b>", classes: "" }]);
 });
 
-test("colors and looks become classes, and others of the 256 become colors", () => {
+test("colors and styles become classes, and the rest of the 256-color palette becomes RGB", () => {
   expect(piecesOf(`${code}[1;31mbad${code}[0m and ${code}[38;5;208morange`)).toEqual([
     { text: "bad", classes: "ansi-red ansi-bold" },
     { text: " and ", classes: "" },

@@ -1,18 +1,21 @@
 import { type Color, createAnsiSequenceParser, type ParseToken } from "ansi-sequence-parser";
 
-/** A piece of a line in one look. */
+/** A part of a line that has a single style. */
 export interface Piece {
   readonly text: string;
-  /** Classes of the style sheet. */
+  /** CSS classes. */
   readonly classes: string;
-  /** A color that is none of the sixteen, e.g. `rgb(1 2 3)`. */
+  /** A color outside the 16 basic colors, e.g. `rgb(1 2 3)`. */
   readonly color?: string;
 }
 
 const escapeCode = String.fromCharCode(0x1b);
 const bell = String.fromCharCode(0x07);
 
-/** Escape sequences other than those of colors (ECMA-48), and control characters: they steer a terminal, and this is none. */
+/**
+ * Control characters and escape sequences other than colors (ECMA-48). They control a terminal, and have no meaning on this
+ * page.
+ */
 const steering = new RegExp(
   [
     String.raw`${escapeCode}\[[0-?]*[ -\/]*[@-ln-~]`,
@@ -23,12 +26,14 @@ const steering = new RegExp(
   "gu",
 );
 
-/** What makes a line more than text. */
+/** Matches any line that is not plain text. */
 const special = /[^\P{Cc}\t]/u;
 
-/** A line of a log as text with colors. What rewrote its line with a carriage return shows as it was in the end. */
+/**
+ * Splits a log line into colored pieces. For a line that was overwritten with a carriage return, only the final text is shown.
+ */
 export function piecesOf(line: string): readonly Piece[] {
-  // Most lines: logs are long, and searched whole.
+  // Fast path for most lines. Logs are long, and a search covers all of their lines.
   if (!special.test(line)) return [{ text: line, classes: "" }];
   const last = line.replace(/\r+$/, "");
   const text = last.slice(last.lastIndexOf("\r") + 1).replace(steering, "");
@@ -46,7 +51,7 @@ function pieceOf({ value, foreground, decorations }: ParseToken): Piece {
 function colorOf(color: Color): string | undefined {
   if (color.type === "rgb") return `rgb(${color.rgb.join(" ")})`;
   if (color.type === "named" || color.index < 16) return undefined;
-  // The cube of 216 colors and 24 grays of xterm.
+  // xterm's 216-color cube and 24 grays.
   if (color.index >= 232)
     return `rgb(${Array(3)
       .fill((color.index - 232) * 10 + 8)
@@ -56,7 +61,7 @@ function colorOf(color: Color): string | undefined {
   return `rgb(${[Math.floor(at / 36), Math.floor(at / 6) % 6, at % 6].map(level).join(" ")})`;
 }
 
-/** A line without everything that is not text, for searches and the clipboard. */
+/** Strips everything but the text from a line, for searches and the clipboard. */
 export const plainText = (line: string): string =>
   piecesOf(line)
     .map(({ text }) => text)

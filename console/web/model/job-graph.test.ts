@@ -14,7 +14,7 @@ const planned = [
   { id: "ship", needs: ["check"], steps: [] },
 ];
 
-test("jobs that have not begun are there, instances stand in their job, and jobs outside of the plan come last", () => {
+test("unstarted jobs are included, instances are grouped by job, and unplanned jobs come last", () => {
   const jobs = jobsOf(planned, {
     check: { phase: "Running", instances: 2 },
     "check.0": { phase: "Succeeded", matrix: { os: "linux" } },
@@ -31,7 +31,7 @@ test("jobs that have not begun are there, instances stand in their job, and jobs
   expect(jobs[1]?.instances.map(([id]) => id)).toEqual(["check.0", "check.1"]);
 });
 
-test("what is waited for stands to the left, and an arrow leads from it", () => {
+test("a dependency is placed to the left, with an arrow leading from it", () => {
   const { jobs, edges, width, height } = layOutJobs(jobsOf(planned, {}), planned);
   const lefts = jobs.map(({ x }) => x);
   expect(lefts).toEqual([...lefts].sort((a, b) => a - b));
@@ -46,7 +46,7 @@ test("what is waited for stands to the left, and an arrow leads from it", () => 
   }
 });
 
-test("a job with 256 instances has room for all of them", () => {
+test("a job with 256 instances is large enough for all of them", () => {
   const statuses = Object.fromEntries(
     Array.from({ length: 256 }, (_, index) => [`check.${index}`, { phase: "Waiting" as const }]),
   );

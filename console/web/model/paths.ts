@@ -1,4 +1,4 @@
-/** Addresses of the views. `all` stands for every namespace: no namespace can be left empty in an address. */
+/** The URLs of the views. `all` represents every namespace, because a URL segment cannot be empty. */
 
 const encode = (parts: readonly (string | undefined)[]) =>
   parts
@@ -6,19 +6,19 @@ const encode = (parts: readonly (string | undefined)[]) =>
     .map((part) => `/${encodeURIComponent(part)}`)
     .join("");
 
-/** A list, e.g. `/ns/default/workflowruns`; without a namespace of all of them. */
+/** Returns the URL of a list, e.g. `/ns/default/workflowruns`. Without a namespace, the list covers all namespaces. */
 export const listPath = (namespace: string | undefined, resource: string) =>
   namespace === undefined ? `/all/${resource}` : `/ns${encode([namespace, resource])}`;
 
-/** A WorkflowRun, one of its jobs, or a step. */
+/** Returns the URL of a WorkflowRun, one of its jobs, or a step. */
 export const runPath = (namespace: string, name: string, job?: string, step?: string) =>
   `/ns${encode([namespace, "workflowruns", name, job, step])}`;
 
-/** One object of a list. */
+/** Returns the URL of one object in a list. */
 export const objectPath = (resource: string, namespace: string | undefined, name: string) =>
   `/ns${encode([namespace, resource, name])}`;
 
-/** The same address with other parameters; undefined takes one away. */
+/** Returns the URL with changed query parameters. A value of undefined removes a parameter. */
 export function withQuery(url: string, changes: Readonly<Record<string, string | undefined>>): string {
   const [path = "", query = ""] = url.split("?");
   const parameters = new URLSearchParams(query);

@@ -6,6 +6,6 @@ test.each([
   [1023, "1023 B"],
   [1536, "1.5 KiB"],
   [200 * 1024 ** 2, "200 MiB"],
-])("%i bytes are %s", (bytes, text) => {
+])("%i bytes is formatted as %s", (bytes, text) => {
   expect(sizeOf(bytes)).toBe(text);
 });

@@ -7,11 +7,11 @@ test.each([
   [125_000, "2m 5s"],
   [4_320_000, "1h 12m"],
   [200_000_000, "2d 7h"],
-])("%i ms are %s", (ms, text) => {
+])("%i ms is formatted as %s", (ms, text) => {
   expect(span(ms)).toBe(text);
 });
 
-test("what runs lasts until now, what has ended until its end, what has not begun no time", () => {
+test("a duration ends now or at completion, and is empty before the start", () => {
   const startTime = "2026-01-01T00:00:00Z";
   const now = Date.parse("2026-01-01T00:01:00Z");
   expect(lasted({ startTime }, now)).toBe("1m 0s");

@@ -5,13 +5,13 @@ interface Times {
   readonly completionTime?: string;
 }
 
-/** From the start to the end, or to now, for people: `3s`, `2m 5s`, `1h 12m`. Empty before the start. */
+/** Formats the time from the start to the end, or to now: `3s`, `2m 5s`, `1h 12m`. Empty before the start. */
 export function lasted({ startTime, completionTime }: Times, now: number): string {
   const start = parseTime(startTime);
   return start === undefined ? "" : span(Math.max(0, (parseTime(completionTime) ?? now) - start));
 }
 
-/** A length of time in milliseconds, as exact as people care for. */
+/** Formats a duration in milliseconds, with a precision that suits a reader. */
 export function span(ms: number): string {
   const seconds = Math.floor(ms / 1000);
   if (ms < 1000) return `${Math.round(ms)}ms`;
@@ -22,7 +22,7 @@ export function span(ms: number): string {
   return hours < 48 ? `${hours}h ${minutes % 60}m` : `${Math.floor(hours / 24)}d ${hours % 24}h`;
 }
 
-/** How long ago, in one unit: `12s`, `5m`, `3h`, `2d`. */
+/** Formats the age of a time in a single unit: `12s`, `5m`, `3h`, `2d`. */
 export function ago(time: string | undefined, now: number): string {
   const at = parseTime(time);
   if (at === undefined) return "";

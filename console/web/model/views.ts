@@ -1,4 +1,4 @@
-/** The lists, in the order of the navigation. */
+/** The lists, in navigation order. */
 export const views = {
   workflowruns: "Workflow runs",
   workflows: "Workflows",

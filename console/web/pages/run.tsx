@@ -10,7 +10,7 @@ import { Ago, Duration } from "../parts/time.tsx";
 import { Artifacts, Outputs } from "../parts/values.tsx";
 import { Why } from "../parts/why.tsx";
 
-/** One Run, live. */
+/** The live page of one Run. */
 export function RunPage({ namespace, name }: { readonly namespace: string; readonly name: string }) {
   const { query, url, route } = useLocation();
   return (

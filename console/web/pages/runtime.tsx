@@ -17,10 +17,10 @@ interface RuntimePageProps {
   readonly name: string;
 }
 
-/** Runs that have not ended, as a field selector can say it. */
+/** Selects unfinished Runs, in a form that a field selector can express. */
 const notOver = ["Succeeded", "Failed", "Timeout", "Cancelled"].map((phase) => `status.phase!=${phase}`);
 
-/** One Runtime: its Pods with what runs on each, and the queue. */
+/** The page of one Runtime. It shows the Pods with their Runs, and the queue. */
 export function RuntimePage({ namespace, name }: RuntimePageProps) {
   return (
     <ObjectPage<Runtime> resource="runtimes" namespace={namespace} name={name}>

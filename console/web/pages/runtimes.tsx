@@ -5,7 +5,7 @@ import { ObjectList } from "../parts/object-list.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
 
-/** Runs that all Pods that are ready can hold at a time. */
+/** Returns the number of Runs that all ready Pods can execute at a time. */
 export const slotsOf = ({ spec, status }: Runtime) => (capacityOf(spec)?.runs ?? 0) * (status?.readyReplicas ?? 0);
 
 const columns: readonly Column<Runtime>[] = [
@@ -38,7 +38,7 @@ export function Runtimes({ namespace }: { readonly namespace?: string }) {
   );
 }
 
-/** How much of something is in use. */
+/** Shows how much of a capacity is in use. */
 export function Meter({ value, of }: { readonly value: number; readonly of: number }) {
   return (
     <span class="meter">

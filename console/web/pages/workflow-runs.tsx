@@ -30,7 +30,7 @@ const columns: readonly Column<WorkflowRun>[] = [
   { title: "Started", cell: ({ metadata }) => <Ago time={metadata.creationTimestamp} /> },
 ];
 
-/** Gates that wait, each with the way to its answer. Of the jobs of a run lists have only these. */
+/** Lists the waiting gates, each with a link to answer it. They are the only part of a run's jobs that lists contain. */
 function Gates({ run: { metadata, status } }: { readonly run: WorkflowRun }) {
   const gates = Object.entries(status?.jobs ?? {}).flatMap(([job, { steps = [] }]) =>
     steps.map((step) => ({ job, step })),

@@ -16,7 +16,7 @@ interface WorkspacePageProps {
   readonly name: string;
 }
 
-/** One workspace, and who holds it. */
+/** The page of one workspace and its users. */
 export function WorkspacePage({ namespace, name }: WorkspacePageProps) {
   return (
     <ObjectPage<PersistentWorkspace> resource="persistentworkspaces" namespace={namespace} name={name}>

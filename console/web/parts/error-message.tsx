@@ -1,6 +1,6 @@
 import type { ApiStatus } from "#api/meta.ts";
 
-/** Why something cannot be shown, and what to do. */
+/** Explains why something cannot be shown, and what to do. */
 export function ErrorMessage({ error }: { readonly error: Pick<ApiStatus, "code" | "message"> }) {
   const advice =
     error.code === 403

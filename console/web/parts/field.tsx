@@ -3,14 +3,14 @@ import { useId } from "preact/hooks";
 interface Props {
   readonly name: string;
   readonly description: string | undefined;
-  /** With them one of these is chosen. */
+  /** If set, the user chooses one of these values. */
   readonly options: readonly string[] | undefined;
   readonly preset: string;
   readonly required?: boolean;
   readonly isNumber?: boolean;
 }
 
-/** A value that a form asks for, with its meaning. */
+/** A form field with its description. */
 export function Field({ name, description, options, preset, required = false, isNumber = false }: Props) {
   const id = useId();
   return (

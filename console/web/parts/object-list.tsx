@@ -12,12 +12,12 @@ interface Props<T extends KubeObject> {
   readonly resource: View;
   readonly namespace: string | undefined;
   readonly columns: readonly Column<T>[];
-  /** Phases to choose from; without them there is nothing to choose. */
+  /** The phases to filter by. If absent, there is no phase filter. */
   readonly phases?: readonly string[];
   readonly phaseOf?: (object: T) => string;
-  /** What a search looks at, besides the name. */
+  /** Returns the strings that a search matches in addition to the name. */
   readonly wordsOf: (object: T) => readonly (string | undefined)[];
-  /** What to do when there is none. */
+  /** The advice to show when the list is empty. */
   readonly empty: ComponentChildren;
 }
 

@@ -14,7 +14,7 @@ interface Props<T extends KubeObject> {
   readonly children: (object: T) => ComponentChildren;
 }
 
-/** A page of one object, live: or why there is none. */
+/** Shows the live page of one object, or explains why it is unavailable. */
 export function ObjectPage<T extends KubeObject>({ resource, namespace, name, children }: Props<T>) {
   useTitle(`${name} · ${namespace}`);
   const { object, gone, error } = useObject<T>({ resource, namespace, name });

@@ -7,7 +7,7 @@ export interface Column<T> {
   readonly cell: (row: T) => ComponentChildren;
   /** The cell that names the row. */
   readonly main?: true;
-  /** Left out where there is little room. */
+  /** Hidden on narrow screens. */
   readonly wide?: true;
 }
 
@@ -17,11 +17,11 @@ interface Props<T> {
   readonly empty: ComponentChildren;
 }
 
-/** Height of a row in pixels; the style sheet has the same. */
+/** The height of a row in pixels, which must match the style sheet. */
 const rowHeight = 44;
 const spare = 15;
 
-/** A table of any length: only the rows that can be seen are drawn. */
+/** A table of any length. Only the visible rows are rendered. */
 export function Table<T extends KubeObject>({ columns, rows, empty }: Props<T>) {
   const body = useRef<HTMLTableSectionElement>(null);
   const [range, setRange] = useState({ first: 0, last: 60 });
@@ -79,7 +79,7 @@ export function Table<T extends KubeObject>({ columns, rows, empty }: Props<T>) 
   );
 }
 
-/** Room of rows that are not drawn. */
+/** A spacer for the rows that are not rendered. */
 function Gap({ rows, columns }: { readonly rows: number; readonly columns: number }) {
   return (
     <tr class="gap">

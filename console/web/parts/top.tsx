@@ -4,7 +4,7 @@ import { logOut } from "../live/session.ts";
 import { listPath } from "../model/paths.ts";
 import { views } from "../model/views.ts";
 
-/** Where one is, and where one can go. */
+/** The navigation bar. */
 export function Top({ session }: { readonly session: SessionInfo }) {
   const { path, route } = useLocation();
   const [, scope, first, second] = path.split("/");

@@ -9,8 +9,8 @@ const full: Verdict = { reason, message: "full" };
 const held: Verdict = { reason, message: "reserved for a Run that has waited longer" };
 
 /**
- * The whole vector of requests must fit beside what is there, one with `isolation: Pod` needs the Pod for itself, and a Pod that is kept free for
- * a waiting Run is open only to those before it in order.
+ * All of the Run's requests must fit in the Pod's free capacity. A Run with `isolation: Pod` needs an empty Pod. A Pod that is
+ * reserved for a waiting Run accepts only Runs that are ahead of it in the queue.
  */
 export const capacity: Filter = {
   name: "capacity",

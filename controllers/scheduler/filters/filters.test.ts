@@ -14,7 +14,7 @@ interface Case {
   readonly filter: Filter;
   readonly world: SmallWorld;
   readonly run: Workload;
-  /** Phrase of the refusal of Pod `p`; undefined = accepted. */
+  /** The message with which Pod `p` is rejected, or undefined if it is accepted. */
   readonly want: string | undefined;
 }
 
@@ -34,7 +34,7 @@ const held = (by: Workload) => {
 };
 const team = (value: string) => ({ labels: { team: value } });
 
-/** Pod `p` with what it mounts, of a Runtime with what it lists. */
+/** Builds Pod `p` with the given mounts, for a Runtime that lists the given objects. */
 const mounting = (has: readonly string[], lists: readonly string[]) => {
   const world = new SmallWorld({ ...makeView("p"), references: has });
   world.bash = { uid: "uid-bash", deleting: false, capacity: { runs: 2 }, references: lists };

@@ -5,7 +5,7 @@ const shared: Verdict = { reason, message: "shared (the Run needs a Pod from spe
 const reserved: Verdict = { reason, message: "reserved for a Run with isolation: Pod" };
 const spent: Verdict = { reason, message: "used by another Run" };
 
-/** A Run with `isolation: Pod` gets a Pod that was made for one Run and has had none; no other Run gets such a Pod. */
+/** A Run with `isolation: Pod` gets an unused single-Run Pod. No other Run gets such a Pod. */
 export const isolation: Filter = {
   name: "isolation",
   filter(run, pod) {

@@ -9,12 +9,15 @@ const phrases: Readonly<Record<Exclude<Availability, "available">, string>> = {
   foreign: "not owned by the Runtime",
 };
 
-// One object for each phrase: this filter runs for every Pod of a decision.
+// Preallocate one object per message, because this filter runs for every Pod in a decision.
 const verdicts = Object.fromEntries(
   Object.entries(phrases).map(([availability, message]) => [availability, { reason: "NoReadyPods", message }]),
 ) as Readonly<Record<Exclude<Availability, "available">, Refusal>>;
 
-/** Only ready Pods of the Runtime's own ReplicaSets; a draining one only for Runs whose workspace is bound to it. */
+/**
+ * Accepts only ready Pods of the Runtime's own ReplicaSets. A draining Pod is accepted only for Runs whose workspace is bound to
+ * it.
+ */
 export const podAvailable: Filter = {
   name: "pod-available",
   filter(_run, pod, { workspace }) {

@@ -3,7 +3,7 @@ import type { Filter, Refusal } from "../framework.ts";
 /** The rejection for every Pod other than the one that the Run's workspace is bound to. */
 export const withoutWorkspace: Refusal = { reason: "WorkspacePodMismatch", message: "without the workspace" };
 
-/** A Run with a workspace runs on the very Pod (by UID) that the workspace is bound to, or waits. */
+/** A Run with a workspace runs on the exact Pod (by UID) that the workspace is bound to, or waits. */
 export const workspacePod: Filter = {
   name: "workspace",
   filter(_run, pod, { workspace }) {

@@ -4,9 +4,9 @@ const base = 250;
 const longest = 15_000;
 
 /**
- * How long a Run that came back from a Pod without having been claimed waits before it is placed again, in milliseconds. Once is
- * bad luck and costs no delay; a Run that keeps coming back must not turn into a loop of writes. Every assignment raises the
- * epoch and every claim the attempt, so their difference counts the assignments that came to nothing, also after a restart.
+ * Returns how long a Run that came back from a Pod unclaimed waits before it is rescheduled, in milliseconds. The first time has
+ * no delay, but a Run that keeps coming back must not cause a write loop. Every assignment increments the epoch and every claim
+ * increments the attempt, so their difference counts the unclaimed assignments, even after a restart.
  */
 export function bounceDelay(status: RunStatus | undefined): number {
   const bounces = (status?.assignmentEpoch ?? 0) - (status?.attempt ?? 0);

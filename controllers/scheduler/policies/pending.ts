@@ -2,13 +2,13 @@ import type { Run } from "#api/kinds/run.ts";
 import { requestsOf } from "#api/runs.ts";
 import { parseTime } from "#api/time.ts";
 
-/** What is to be done with a Run that is Pending, before anybody looks for a Pod. */
+/** What to do with a Pending Run before looking for a Pod. */
 export type PendingAction =
-  /** It is being deleted: it goes by itself. */
+  /** The Run is being deleted, so no action is needed. */
   | { readonly kind: "leave" }
   | { readonly kind: "cancel"; readonly message: string }
   | { readonly kind: "invalid"; readonly message: string }
-  /** Not before that time (milliseconds since the epoch). */
+  /** Wait until this time, in milliseconds since the epoch. */
   | { readonly kind: "sleep"; readonly until: number }
   | { readonly kind: "place" };
 
@@ -31,7 +31,7 @@ export function pendingAction(run: Run, now: number): PendingAction {
   return { kind: "place" };
 }
 
-/** Names the requests that are wrong, and what to write instead. */
+/** Describes the invalid requests and how to fix them. */
 function invalidRequests(run: Run): string {
   const wrong = Object.entries(run.spec.resources?.requests ?? {})
     .filter(([name, amount]) => requestsOf({ resources: { requests: { [name]: amount } } }) === undefined)

@@ -1,6 +1,6 @@
 import type { WaitingReason } from "#api/reasons.ts";
 
-/** Why a Run waits at the moment. Times are monotonic. */
+/** Why a Run is currently waiting. Times are monotonic. */
 export interface WaitState {
   readonly reason: WaitingReason;
   readonly message: string;
@@ -8,9 +8,9 @@ export interface WaitState {
   readonly hopeless: boolean;
   /** The Run is a session or a function, so a person or a program is blocked until it is placed. */
   readonly interactive?: boolean;
-  /** Since when the Run waits. */
+  /** When the Run started waiting. */
   readonly since: number;
-  /** Since when the reason is this one. */
+  /** When the current reason first applied. */
   readonly reasonSince: number;
 }
 
@@ -23,25 +23,25 @@ export interface Written {
 
 export type Report =
   | { readonly kind: "write" }
-  /** Look again at that time, if nothing happens before. */
+  /** Check again at this time, unless something happens earlier. */
   | { readonly kind: "later"; readonly at: number }
-  /** The status says it all. */
+  /** The status is already up to date. */
   | { readonly kind: "nothing" };
 
 /**
- * A reason is written once it has held for this long. Most at the first decision: the short delay only lets the watches of
- * different kinds catch up with each other, so that a Run that came a moment before its Runtime is not written to for nothing. A
- * Pod that starts is a matter of seconds, and a full pool is nothing unusual before half a minute, unless the Run is interactive.
+ * Returns how long a reason must persist before it is written. Most reasons have only a short delay, which lets the watches of
+ * different kinds catch up with each other. This avoids a needless write for a Run that arrives just before its Runtime. A
+ * starting Pod takes seconds, and a full pool is normal for up to half a minute, unless the Run is interactive.
  */
 function delayOf({ reason, hopeless, interactive }: WaitState): number {
   if (reason === "NoReadyPods") return 5000;
   return reason === "InsufficientCapacity" && !hopeless && !interactive ? 30_000 : 200;
 }
 
-/** Counts in a message change with every Pod; they are worth a write at most once a minute. */
+/** The counts in a message change with every Pod, so they are written at most once a minute. */
 export const refreshMs = 60_000;
 
-/** Whether it is time to write why a Run waits: one write for each change of reason, and few for changed counts. */
+/** Decides whether to write why a Run is waiting. Each change of reason causes one write, and changed counts cause only a few. */
 export function reportWaiting(state: WaitState, written: Written, now: number): Report {
   if (written.reason === state.reason && written.message === state.message) return { kind: "nothing" };
   const at =

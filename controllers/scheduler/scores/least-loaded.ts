@@ -1,7 +1,10 @@
 import type { Score } from "../framework.ts";
 import { load } from "../slot.ts";
 
-/** The share that stays free of the scarcest resource once the Run is there: a ratio and no rank, so near equals stay near. */
+/**
+ * Scores a Pod by the share of its scarcest resource that would remain free. The score is a ratio and not a rank, so similar
+ * Pods get similar scores.
+ */
 export const leastLoaded: Score = {
   name: "least-loaded",
   weight: 1,

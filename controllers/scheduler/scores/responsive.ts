@@ -1,8 +1,8 @@
 import type { Score } from "../framework.ts";
 
 /**
- * Pods that let an assignment lie until it was taken back come last: they are empty just because their agent does nothing, so load
- * alone would choose them again and again.
+ * Ranks Pods last if they failed to claim a Run before it was unassigned. They are empty only because their agent is not
+ * working, so load alone would choose them repeatedly.
  */
 export const responsive: Score = {
   name: "responsive",

@@ -8,7 +8,7 @@ import type { Labels } from "../label-selector.ts";
 import { type Availability, type PodView, podKey } from "../pod-view.ts";
 import { type Workload, workloadOf } from "../workload.ts";
 
-/** Objects and views for tests; what is not given is the simplest thing that works: namespace `ns`, Runtime `bash`. */
+/** Builds objects and views for tests. Omitted values get minimal defaults, such as the namespace `ns` and the Runtime `bash`. */
 
 export interface RunOptions {
   readonly namespace?: string;
@@ -55,7 +55,7 @@ const term = (matchLabels: Record<string, string>) => ({
   topologyKey: "kruntimes.io/runtime-pod" as const,
 });
 
-/** `spec.affinity` with required terms over one set of labels each. */
+/** Builds `spec.affinity` with required terms, each for one set of labels. */
 export function requires(affinity?: Record<string, string>, anti?: Record<string, string>): Partial<RunSpec> {
   const rules = (labelsWanted: Record<string, string>) => ({
     requiredDuringSchedulingIgnoredDuringExecution: [term(labelsWanted)],
@@ -131,7 +131,7 @@ export interface PodOptions {
   readonly ownerKind?: string;
 }
 
-/** A ready Pod of the ReplicaSet that {@link makeReplicaSet} gives. */
+/** Builds a ready Pod of the ReplicaSet that {@link makeReplicaSet} returns. */
 export function makePod(name: string, options: PodOptions = {}): Pod {
   const { runtime = "bash", capacity = { runs: 2 } } = options;
   return {

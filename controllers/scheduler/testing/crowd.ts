@@ -3,7 +3,7 @@ import type { Plugins } from "../framework.ts";
 import { makePod, makeRun, makeWorkspace, prefers, type RunOptions, requires } from "./builders.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 
-/** Runs that each Pod of a crowd can hold. */
+/** The number of Runs that each Pod of a crowd can hold. */
 const places = 4;
 
 export interface CrowdSize {
@@ -17,7 +17,7 @@ type Shape = (i: number, size: CrowdSize) => RunOptions;
 /** Two Runs of a team for each Pod. */
 const team = (i: number, { pods }: CrowdSize) => ({ team: `t${i % (2 * pods)}` });
 
-/** What placing may have to look at, one thing at a time. */
+/** The workload shapes. Each exercises one aspect of scheduling. */
 export const shapes: Readonly<Record<string, Shape>> = {
   "plain Runs": () => ({}),
   "Runs of three sizes and two priorities": (i) => ({ requests: { runs: 1 + (i % 3) }, spec: { priority: i % 2 } }),
@@ -30,7 +30,7 @@ export const shapes: Readonly<Record<string, Shape>> = {
   "Runs in two workspaces for each Pod": (i, { pods }) => ({ spec: { workspace: { name: `w${i % (2 * pods)}` } } }),
 };
 
-/** Many Pending Runs before empty Pods; nothing is delivered yet. */
+/** Creates many Pending Runs and empty Pods. No events are delivered yet. */
 export function crowd(shape: Shape, size: CrowdSize, plugins?: Plugins): FakeCluster {
   const cluster = new FakeCluster(plugins).withRuntime({ runs: places });
   for (let i = 0; i < size.pods; i++) cluster.pods.set(makePod(`p${i}`, { capacity: { runs: places } }));
@@ -46,7 +46,7 @@ export function crowd(shape: Shape, size: CrowdSize, plugins?: Plugins): FakeClu
   return cluster;
 }
 
-/** Takes decisions until there is nothing more to decide. @param next asks the engine; default plainly */
+/** Makes decisions until none are left. @param next calls the engine, and defaults to a plain call */
 export function decideAll(
   { engine }: FakeCluster,
   onTask: (task: Task) => void,

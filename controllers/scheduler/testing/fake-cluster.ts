@@ -17,7 +17,7 @@ import { makeReplicaSet, makeRuntime } from "./builders.ts";
 
 type Listener<T> = (old: T | undefined, next: T | undefined) => void;
 
-/** Objects of one kind: as they are, and as the engine has been told. */
+/** The objects of one kind, both as they really are and as the engine has observed them. */
 class Kind<T extends KubeObject> {
   readonly truth = new Map<string, T>();
   readonly seen = new Map<string, T>();
@@ -44,7 +44,7 @@ class Kind<T extends KubeObject> {
     this.#late.push(key);
   }
 
-  /** Delivers changes, oldest first. A key shows its latest state: watches may skip what is between. */
+  /** Delivers changes, oldest first. Each key delivers its latest state, because watches may skip intermediate states. */
   deliver(count = Number.POSITIVE_INFINITY): void {
     for (let i = 0; i < count; i++) {
       const key = this.#late.shift();
@@ -53,7 +53,7 @@ class Kind<T extends KubeObject> {
     }
   }
 
-  /** The engine learns of one object now, as after a write of its own. */
+  /** Delivers one object to the engine now, as happens after its own write. */
   show(key: string): void {
     const old = this.seen.get(key);
     const object = this.truth.get(key);
@@ -68,7 +68,7 @@ class Kind<T extends KubeObject> {
   }
 }
 
-/** An engine with everything around it in memory: time, objects, watches that lag, writes that fail. */
+/** An engine with an in-memory environment: a clock, objects, lagging watches and failing writes. */
 export class FakeCluster {
   time = 0;
   readonly wall = Date.UTC(2026, 0, 1, 12);
@@ -122,14 +122,14 @@ export class FakeCluster {
     return String(++this.#version);
   }
 
-  /** Changes the status of a Run as some other writer does. */
+  /** Changes the status of a Run, as another writer would. */
   setStatus(key: string, status: RunStatus): void {
     const run = this.runs.truth.get(key);
     if (run === undefined) return;
     this.runs.set({ ...run, metadata: { ...run.metadata, resourceVersion: this.version() }, status });
   }
 
-  /** Decides all there is to decide; the tasks wait in {@link tasks}. */
+  /** Makes all pending decisions, and queues their tasks in {@link tasks}. */
   decide(): void {
     for (;;) {
       const task = this.engine.next(true);
@@ -139,8 +139,9 @@ export class FakeCluster {
   }
 
   /**
-   * Carries out a task against the truth.
-   * @param fault `lost`: nothing is written; `unseen`: it is written, but the engine learns of it by the watch only
+   * Performs a task against the real objects.
+   * @param fault with `lost`, nothing is written. With `unseen`, the write succeeds, but the engine learns of it only through
+   * the watch.
    */
   perform(task: Task, fault?: "lost" | "unseen"): void {
     this.engine.finished(task, this.#write(task, fault));
@@ -165,7 +166,7 @@ export class FakeCluster {
     return { kind: "written" };
   }
 
-  /** Decides and writes until nothing is left to do, all watches up to date. */
+  /** Decides and writes until nothing is left to do and all watches are up to date. */
   settle(): void {
     for (let round = 0; round < 1000; round++) {
       this.deliver();
@@ -177,7 +178,7 @@ export class FakeCluster {
     throw new Error("the engine does not come to rest");
   }
 
-  /** Moves time and lets the engine do what becomes due. */
+  /** Advances the clock and lets the engine do the work that becomes due. */
   elapse(ms: number): void {
     const end = this.time + ms;
     for (;;) {

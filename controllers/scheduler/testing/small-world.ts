@@ -7,13 +7,13 @@ import { takeSnapshot } from "../snapshot.ts";
 import type { Workload } from "../workload.ts";
 import { makeView } from "./builders.ts";
 
-/** A ledger with Pods of Runtime `bash` and Runs on them: what decisions are made from. */
+/** The input for decisions in tests. It is a ledger with Pods of the Runtime `bash` and their Runs. */
 export class SmallWorld implements World {
   readonly ledger = new Ledger();
   readonly workspaces = new Map<string, PersistentWorkspace>();
   bash: RuntimeView | undefined = { uid: "uid-bash", deleting: false, capacity: { runs: 2 }, references: [] };
 
-  /** @param pods views, or names of Pods with two places */
+  /** @param pods views, or the names of Pods with two slots */
   constructor(...pods: (PodView | string)[]) {
     for (const pod of pods) this.ledger.setPod(typeof pod === "string" ? makeView(pod) : pod);
   }

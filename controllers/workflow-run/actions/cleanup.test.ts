@@ -9,7 +9,7 @@ beforeEach(async () => {
 });
 afterEach(() => world.stop());
 
-/** A job at work, one behind it, and one that cleans up. */
+/** A running job, a job that needs it, and a cleanup job. */
 const withExit = (condition: string): Record<string, JobSpec> => ({
   a: job(["one"]),
   b: job(["two"], { needs: ["a"] }),
@@ -19,7 +19,7 @@ const phases = async () =>
   Object.entries((await world.status("ci")).jobs ?? {}).map(([id, { phase }]) => `${id} ${phase}`);
 
 test.each(["always()", "cancelled()"])(
-  "Stop lets a job with `if: %s` run, and the run ends when that has",
+  "Stop lets a job with `if: %s` run, and the run ends after that job",
   async (condition) => {
     await world.run("ci", withExit(condition));
     await world.ask("ci", "Stop");
@@ -33,7 +33,7 @@ test.each(["always()", "cancelled()"])(
   },
 );
 
-test("Terminate does not, and a Terminate while it runs ends it", async () => {
+test("Terminate skips the cleanup job, and ends it if it is running", async () => {
   await world.run("ci", withExit("always()"));
   await world.ask("ci", "Terminate");
   await world.finish("ci", "a", "one", "Cancelled");
@@ -50,7 +50,7 @@ test("Terminate does not, and a Terminate while it runs ends it", async () => {
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated", shutdown: "Terminate" });
 });
 
-test("a clean-up of several steps runs all of them, also of a suspended run", async () => {
+test("a cleanup job runs all of its steps, even in a suspended run", async () => {
   await world.run("ci", { a: job(["one"]), x: job(["first", "second"], { needs: ["a"], if: "always()" }) });
   await world.ask("ci", "Suspend");
   await world.ask("ci", "Stop");
@@ -61,7 +61,7 @@ test("a clean-up of several steps runs all of them, also of a suspended run", as
   expect((await world.status("ci")).jobs?.x?.phase).toBe("Succeeded");
 });
 
-test("a run that is stopped before anything is at work still cleans up; one without clean-up ends at once", async () => {
+test("a run that is stopped before any job runs still cleans up, or ends at once without cleanup", async () => {
   await world.run("ci", { a: job(["one"]), x: job(["clean"], { needs: ["a"], if: "always()" }) }, { suspend: true });
   await world.ask("ci", "Stop");
   expect(await phases()).toEqual(["a Skipped", "x Running"]);
@@ -70,7 +70,7 @@ test("a run that is stopped before anything is at work still cleans up; one with
   expect(await world.status("other")).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
-test("after a clean-up that failed, Retry runs it again and keeps what succeeded", async () => {
+test("after a failed cleanup, Retry reruns it and keeps the successful jobs", async () => {
   await world.run("ci", { a: job(["one"]), x: job(["clean"], { needs: ["a"], if: "always()" }) });
   await world.finish("ci", "a", "one");
   await world.finish("ci", "x", "clean", "Failed");
@@ -80,7 +80,7 @@ test("after a clean-up that failed, Retry runs it again and keeps what succeeded
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 2 });
 });
 
-test("the timeout of the run goes on while it cleans up, and ends that, too", async () => {
+test("the run's timeout continues during cleanup, and also ends the cleanup", async () => {
   await world.run("ci", withExit("always()"), { timeout: "1m" });
   await world.ask("ci", "Stop");
   await world.finish("ci", "a", "one", "Cancelled");
@@ -95,7 +95,7 @@ test("the timeout of the run goes on while it cleans up, and ends that, too", as
   expect([phase, reason, message]).toEqual(["Failed", "TimedOut", "the run took longer than 1m"]);
 });
 
-test("what cleans up and waits for a place for its files says so", async () => {
+test("a cleanup job reports that it is waiting for its workspace", async () => {
   await world.run("ci", { x: job(["clean"], { if: "always()", "runs-on": "absent" }) }, { suspend: true });
   await world.ask("ci", "Stop");
   const workspaces = await world.plane.client.of(persistentWorkspaces).list({ namespace });
@@ -115,7 +115,7 @@ test("what cleans up and waits for a place for its files says so", async () => {
   );
 });
 
-test("what a step wrote before it was ended reaches what cleans up, and no attempt after it", async () => {
+test("what a step wrote before it was stopped reaches the cleanup, but no later attempt", async () => {
   const vm = { outputs: { vm: "${{ steps.one.outputs.vm }}" } };
   const clean = { ...step("clean"), env: { VM: "${{ needs.a.outputs.vm }}" } };
   const remove = { "runs-on": "bash", needs: ["a"], if: "always()", steps: [clean] };

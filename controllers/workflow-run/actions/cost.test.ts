@@ -1,4 +1,4 @@
-/** What an action costs at the API server, whatever else is there. */
+/** Checks the API server cost of an action, regardless of how many other objects exist. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
@@ -9,7 +9,7 @@ beforeEach(async () => {
 });
 afterEach(() => world.stop());
 
-/** Requests since the counters began, but for those of the test. */
+/** Returns the requests since the counters were started, except for the test's own requests. */
 function requests(): Record<string, number> {
   const made = world.plane.api.counters.all().map(({ verb, resource, subresource, count }) => {
     return [[verb, resource.split(".")[0], subresource].filter(Boolean).join(" "), count] as const;
@@ -18,7 +18,7 @@ function requests(): Record<string, number> {
 }
 
 test.each([0, 50])(
-  "an action on a run beside %i others: its effect, who did it, its answer, and the record is gone",
+  "an action on a run among %i others writes its effect, actor and result, and removes its record",
   async (others) => {
     await world.run("ci", { a: job(["one"]) });
     for (let index = 0; index < others; index++) await world.plane.client.of(workflowRuns).create(other(index));

@@ -12,7 +12,7 @@ beforeEach(async () => {
 });
 afterEach(() => world.stop());
 
-/** Every phase that is ever stored of a run. */
+/** Collects every phase that is stored for a run. */
 function storyOf(name: string): string[] {
   const story: string[] = [];
   const { client, clock } = world.plane;
@@ -26,7 +26,7 @@ function storyOf(name: string): string[] {
   return story;
 }
 
-test("a Retry behind the action that ends the run is applied once that end is stored: everybody can see it", async () => {
+test("a Retry queued after the action that ends the run is applied only after the end is stored", async () => {
   await world.run("ci", { a: job(["one"]) }, { suspend: true });
   const story = storyOf("ci");
   await world.create("ci", "Terminate", {}, { name: "a" });

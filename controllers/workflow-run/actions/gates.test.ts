@@ -22,7 +22,7 @@ const select = (nodeFieldSelector: string, outputParameters?: Record<string, str
 });
 const stepOf = async (jobId: string, index = 0) => (await world.status("ci")).jobs?.[jobId]?.steps?.[index];
 
-test("a gate makes its job suspended, not the run, and waits until somebody resumes it", async () => {
+test("a gate suspends its job but not the run, and waits until it is resumed", async () => {
   await world.run("ci", { deploy: deploy({ ...okByDefault, message: "the release of today" }) });
   const waiting = await world.status("ci");
   expect(waiting.phase).toBe("Running");
@@ -39,7 +39,7 @@ test("a gate makes its job suspended, not the run, and waits until somebody resu
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("an output that is supplied reaches the steps behind the gate", async () => {
+test("a supplied output reaches the steps after the gate", async () => {
   await world.run("ci", { deploy: deploy(ok) });
   const answer = await world.ask("ci", "Resume", select("name=deploy/approve", { ok: "no" }));
   expect(answer).toMatchObject({ phase: "Succeeded" });
@@ -78,7 +78,7 @@ test("a bare Resume of a suspended run with a gate that lacks a value leaves it 
   expect(await stepOf("other")).toMatchObject({ phase: "Suspended" });
 });
 
-test("a selector opens the gates that it matches; a suspension, and the other gates, stay", async () => {
+test("a selector opens only the matching gates, and does not lift a suspension", async () => {
   await world.run("ci", { a: deploy(okByDefault), b: deploy(okByDefault), c: deploy(okByDefault) });
   await world.ask("ci", "Suspend");
   expect(await world.ask("ci", "Resume", select("type=Gate,job!=b"))).toMatchObject({
@@ -95,7 +95,7 @@ test("a selector opens the gates that it matches; a suspension, and the other ga
   });
 });
 
-test("a Resume that comes before the gate waits fails, and the gate stays when it does", async () => {
+test("a Resume before the gate is waiting fails, and the gate still waits later", async () => {
   await world.run("ci", { deploy: { ...deploy(okByDefault), needs: ["a"] }, a: job(["one"]) });
   expect(await world.ask("ci", "Resume")).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
   await world.finish("ci", "a", "one");
@@ -103,7 +103,7 @@ test("a Resume that comes before the gate waits fails, and the gate stays when i
   expect(await world.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("a Stop with a selector fails the gate with its message, and the run goes on by the rules for failures", async () => {
+test("a Stop with a selector fails the gate with its message, and the usual failure rules apply", async () => {
   await world.run("ci", { deploy: deploy(okByDefault), a: job(["one"]) });
   const answer = await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "step=approve", message: "not today" } });
   expect(answer).toMatchObject({ phase: "Succeeded", message: "stopped deploy/approve" });
@@ -116,7 +116,7 @@ test("a Stop with a selector fails the gate with its message, and the run goes o
   expect(ended.shutdown).toBeUndefined();
 });
 
-test("a gate with a duration opens by itself with its defaults, on time, also while the run is suspended", async () => {
+test("a gate with a duration opens on time with its defaults, even while the run is suspended", async () => {
   await world.run("ci", { deploy: deploy({ ...okByDefault, duration: "30s" }) });
   await world.ask("ci", "Suspend");
   await world.plane.elapse(29_000);
@@ -126,14 +126,14 @@ test("a gate with a duration opens by itself with its defaults, on time, also wh
   expect(await stepOf("deploy", 1)).toMatchObject({ phase: "Waiting" });
 });
 
-test("a gate does not begin to wait while the run is suspended", async () => {
+test("a gate does not start waiting while the run is suspended", async () => {
   await world.run("ci", { deploy: deploy(okByDefault) }, { suspend: true });
   expect((await world.status("ci")).jobs?.deploy?.phase).toBe("Waiting");
   await world.ask("ci", "Resume");
   expect(await stepOf("deploy")).toMatchObject({ phase: "Suspended" });
 });
 
-test.each(["Stop", "Terminate"])("%s ends a run that only waits at a gate at once", async (action) => {
+test.each(["Stop", "Terminate"])("%s immediately ends a run that is only waiting at a gate", async (action) => {
   await world.run("ci", { deploy: deploy(ok) });
   expect(await world.ask("ci", action)).toMatchObject({ phase: "Succeeded" });
   const ended = await world.status("ci");
@@ -144,7 +144,7 @@ test.each(["Stop", "Terminate"])("%s ends a run that only waits at a gate at onc
   });
 });
 
-test("a deadline of the run and of the job fires while a gate waits", async () => {
+test("the deadlines of the run and the job fire while a gate is waiting", async () => {
   await world.run("ci", { deploy: deploy(ok, { timeout: "20s" }) });
   await world.plane.elapse(20_000);
   expect((await world.status("ci")).jobs?.deploy).toMatchObject({ phase: "Failed", reason: "Timeout" });
@@ -153,7 +153,7 @@ test("a deadline of the run and of the job fires while a gate waits", async () =
   expect(await world.status("other")).toMatchObject({ phase: "Failed", reason: "TimedOut" });
 });
 
-test("each instance of a matrix has a gate of its own", async () => {
+test("each matrix instance has a separate gate", async () => {
   const strategy = { matrix: { env: ["test", "prod"] } };
   await world.run("ci", { deploy: deploy(okByDefault, { strategy }) });
   expect(await world.ask("ci", "Resume", select("job=deploy,name!=deploy.1/approve"))).toMatchObject({

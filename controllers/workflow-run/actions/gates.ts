@@ -14,15 +14,15 @@ import { refuse, type Verdict } from "./verdict.ts";
 
 /** A gate that waits. */
 export interface ActiveGate {
-  /** Id of its job, or of the instance of a matrix. */
+  /** The ID of its job or matrix instance. */
   readonly jobId: string;
-  /** Position of its step. */
+  /** The index of its step. */
   readonly index: number;
   readonly work: GateWork;
   readonly node: Node;
 }
 
-/** The gates of a run that wait, in the order of the graph. */
+/** Returns the waiting gates of a run, in graph order. */
 export function activeGates({ context }: WorkflowRunSnapshot, plan: WorkflowPlan): ActiveGate[] {
   const found: ActiveGate[] = [];
   for (const [jobId, job] of Object.entries(context.status.jobs ?? {})) {
@@ -42,7 +42,7 @@ export function activeGates({ context }: WorkflowRunSnapshot, plan: WorkflowPlan
 
 export type Chosen = { readonly ok: true; readonly gates: readonly ActiveGate[] } | { ok: false; verdict: Verdict };
 
-/** The gates that a selector matches, or why it is of no use. */
+/** Returns the gates that a selector matches, or the reason why the selector is unusable. */
 export function choose(gates: readonly ActiveGate[], text: string, none: "NothingToResume" | "NothingToStop"): Chosen {
   const parsed = parseNodeFieldSelector(text);
   if (!parsed.ok) return { ok: false, verdict: refuse("InvalidNodeFieldSelector", parsed.message) };
@@ -54,7 +54,7 @@ export function choose(gates: readonly ActiveGate[], text: string, none: "Nothin
   return { ok: false, verdict: refuse(none, `no waiting gate matches ${text}; ${known}`) };
 }
 
-/** The run with an event sent to each of these gates. */
+/** Sends an event to each of the given gates, and returns the updated run. */
 export function sendToGates(
   snapshot: WorkflowRunSnapshot,
   events: readonly { readonly gate: ActiveGate; readonly event: StepGateEvent }[],

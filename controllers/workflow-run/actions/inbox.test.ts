@@ -1,4 +1,7 @@
-/** What the controller makes of actions when caches are late, requests fail, and objects come and go meanwhile. */
+/**
+ * Tests how the controller handles actions when caches are stale, requests fail, and objects are created and deleted
+ * concurrently.
+ */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { maxAppliedActions } from "#api/kinds/workflow-run.ts";
@@ -17,9 +20,9 @@ const isStatusWrite = ({ verb, resource, subresource }: FaultRequest, plural: st
   (verb === "update" || verb === "patch") && resource.startsWith(`${plural}.`) && subresource === "status";
 const statusOf = async (name: string) => (await world.action(name)).status;
 
-test("the older of two actions comes first, whatever their names say", async () => {
+test("the older of two actions is applied first, regardless of their names", async () => {
   await world.run("ci", chain);
-  // Both are there before the controller hears of either.
+  // Both actions exist before the controller observes either.
   world.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { delayMs: 5000 } : undefined;
   await world.create("ci", "Suspend", {}, { name: "z-first" });
@@ -31,7 +34,7 @@ test("the older of two actions comes first, whatever their names say", async () 
   expect(await world.status("ci")).toMatchObject({ phase: "Running" });
 });
 
-test("a run that the cache does not know yet is found, and its action waits for it", async () => {
+test("a run that is not cached yet is found, and its action waits for it", async () => {
   world.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowruns.") ? { delayMs: 3000 } : undefined;
   await world.run("ci", chain);
@@ -41,7 +44,7 @@ test("a run that the cache does not know yet is found, and its action waits for 
   expect(await world.status("ci")).toMatchObject({ shutdown: "Stop" });
 });
 
-test("a target that cannot be looked up at the moment is not missing: the action waits, and is answered then", async () => {
+test("an action whose target cannot be read right now waits, and is processed later", async () => {
   world.plane.api.faults.onRequest = ({ verb, resource }) =>
     verb === "get" && resource.startsWith("workflowruns.") ? { kind: "internal" } : undefined;
   expect(await world.ask("absent", "Stop", {}, { name: "end" })).toMatchObject({ phase: "Pending" });
@@ -52,9 +55,9 @@ test("a target that cannot be looked up at the moment is not missing: the action
   expect(await statusOf("end")).toMatchObject({ reason: "WorkflowNotFound" });
 });
 
-test("a run that is deleted, and another of its name: a pinned action is not for it, the other one is", async () => {
+test("when a run is recreated with the same name, only an unpinned action applies to it", async () => {
   const old = await world.run("ci", chain);
-  // Nothing is answered as long as this lasts.
+  // No result can be written while this fault is active.
   world.plane.api.faults.onRequest = (request) =>
     isStatusWrite(request, "workflowactions") ? { kind: "internal" } : undefined;
   world.plane.api.faults.onWatchEvent = ({ resource }) =>
@@ -72,7 +75,7 @@ test("a run that is deleted, and another of its name: a pinned action is not for
   expect(status.shutdown).toBeUndefined();
 });
 
-test("an action that still waits when its run is deleted is told that there is none", async () => {
+test("an action that is pending when its run is deleted reports that the run was not found", async () => {
   await world.run("ci", chain);
   world.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { delayMs: 2000 } : undefined;
@@ -82,7 +85,7 @@ test("an action that still waits when its run is deleted is told that there is n
   expect(await statusOf("late")).toMatchObject({ phase: "Failed", reason: "WorkflowNotFound" });
 });
 
-test("a run that is being deleted takes no action any more", async () => {
+test("a run that is being deleted accepts no more actions", async () => {
   await world.run("ci", chain);
   const finalizers = { metadata: { finalizers: ["example.com/hold"] } };
   await world.plane.client.of(workflowRuns).patch({ name: "ci", namespace }, finalizers);
@@ -95,7 +98,7 @@ test("a run that is being deleted takes no action any more", async () => {
   });
 });
 
-test("a run that goes between the write of an effect and the answer leaves no action unanswered", async () => {
+test("an action gets its result even if the run is deleted just after the effect is written", async () => {
   await world.run("ci", chain);
   world.plane.api.faults.onRequest = (request) =>
     isStatusWrite(request, "workflowactions") ? { kind: "internal" } : undefined;
@@ -108,7 +111,7 @@ test("a run that goes between the write of an effect and the answer leaves no ac
   expect(await statusOf("hold")).toMatchObject({ phase: "Succeeded", reason: "ActionApplied" });
 });
 
-test("an action that goes between the write of its effect and its answer is forgotten, and the run goes on", async () => {
+test("an action deleted between its effect and its result is forgotten, and the run continues", async () => {
   await world.run("ci", chain);
   world.plane.api.faults.onRequest = (request) =>
     isStatusWrite(request, "workflowactions") ? { kind: "internal" } : undefined;
@@ -122,7 +125,7 @@ test("an action that goes between the write of its effect and its answer is forg
 });
 
 test.each(["conflict", "timeoutAfterCommit", "internal"] as const)(
-  "a write of the run that ends in %s costs no action and doubles none",
+  "a write of the run that ends in %s neither loses nor repeats an action",
   async (kind) => {
     await world.run("ci", { a: job(["one", "two"]) });
     let left = 2;
@@ -144,7 +147,7 @@ test.each(["conflict", "timeoutAfterCommit", "internal"] as const)(
   },
 );
 
-test("somebody else's write meanwhile is not undone: what was computed is thrown away and computed again", async () => {
+test("a concurrent write is not overwritten, and the pass is recomputed instead", async () => {
   await world.run("ci", chain);
   let writes = 0;
   world.plane.api.faults.onRequest = (request) => {
@@ -161,7 +164,7 @@ test("somebody else's write meanwhile is not undone: what was computed is thrown
   expect(await statusOf("hold")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("as long as answers cannot be written there are at most 32 records; the others wait, and none is lost", async () => {
+test("while results cannot be written, at most 32 actions are recorded and the rest wait", async () => {
   await world.run("ci", chain);
   let most = 0;
   world.plane.api.faults.onRequest = (request) => {
@@ -191,11 +194,11 @@ test("as long as answers cannot be written there are at most 32 records; the oth
   expect(await world.status("ci")).toMatchObject({ phase: "Running" });
 });
 
-test("an action whose answer stands is never applied again, also when its record stayed behind", async () => {
+test("an action with a result is never reapplied, even if its record was left behind", async () => {
   await world.run("ci", chain);
   let refuse = false;
   world.plane.api.faults.onRequest = (request) => {
-    // The answers are written; that the records go is not.
+    // The results are written, but the removal of the records is not.
     const { appliedActions } = (request.body as WorkflowRun | undefined)?.status ?? {};
     return refuse && isStatusWrite(request, "workflowruns") && appliedActions === undefined
       ? { kind: "internal" }
@@ -227,7 +230,7 @@ test.each([
   expect(await statusOf("late")).toMatchObject({ phase: "Failed", reason: "WorkflowCompleted" });
 });
 
-test("of actions that are drained together those behind the end are too late, and the one that ended it is not", async () => {
+test("in a batch of actions, only those after the action that ended the run are too late", async () => {
   await world.run("ci", { a: job(["one"]) }, { suspend: true });
   world.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { delayMs: 2000 } : undefined;
@@ -239,7 +242,7 @@ test("of actions that are drained together those behind the end are too late, an
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated" });
 });
 
-test("an action without any label is seen and answered like every other", async () => {
+test("an action without labels is processed like any other", async () => {
   await world.run("ci", chain);
   await world.ask("ci", "Stop", {}, { name: "bare" });
   expect((await world.action("bare")).metadata.labels).toBeUndefined();
@@ -250,7 +253,7 @@ test.each([
   ["get", "Succeeded", "Suspended"],
   ["update", "Failed", "Running"],
 ])(
-  "a run that comes during the %s by which its action is being refused: answer and effect agree",
+  "the result and the effect agree if the run appears during the %s that rejects its action",
   async (slow, ...phases) => {
     const { faults } = world.plane.api;
     let calls = 0;

@@ -9,17 +9,17 @@ import { inOrder } from "./drain.ts";
 
 /** The WorkflowActions that one run has to process. */
 export interface Inbox {
-  /** Actions to apply, in order: pending when they were read live, and not recorded. */
+  /** The actions to apply, in order. They were pending when read from the API server, and are not recorded. */
   readonly pending: readonly WorkflowAction[];
-  /** UIDs of recorded actions that need no record any more. */
+  /** The UIDs of recorded actions that no longer need a record. */
   readonly reported: readonly string[];
 }
 
-/** The side of the workflow controller that deals with WorkflowAction objects. */
+/** The part of the workflow controller that handles WorkflowAction objects. */
 export interface ActionInbox {
-  /** Whether anything is to be done, as far as the caches know. */
+  /** Whether there is anything to do, according to the caches. */
   isBusy(run: WorkflowRun): boolean;
-  /** UIDs of the actions that wait for a pass, as far as the caches know. */
+  /** Returns the UIDs of the actions that are waiting for a pass, according to the caches. */
   waiting(run: WorkflowRun): readonly string[];
   read(run: WorkflowRun): Promise<Inbox>;
   /**
@@ -28,7 +28,7 @@ export interface ActionInbox {
    * @param inbox the actions that this pass read from the API server; each result is written with the version that was read
    */
   reportResults(run: WorkflowRun, answers: readonly AppliedAction[], inbox: Inbox): Promise<void>;
-  /** Whether the status still has records of actions that are answered. */
+  /** Whether the status still has records of actions whose results have been written. */
   hasReportedResults(run: WorkflowRun): boolean;
   /** Forgets what this process knows about a run. */
   forget(runUid: string): void;
@@ -38,11 +38,11 @@ export function createActionInbox(deps: ControllerDeps, informers: Informers): A
   const runs = deps.client.of(workflowRuns);
   const answering = createAnswering(deps, informers);
   const decided = answersWithoutTarget(informers);
-  /** By UID of the run: UIDs of actions that were answered, or are gone, as a live read has shown. */
+  /** For each run UID, the UIDs of the actions that a live read showed to be processed or deleted. */
   const reported = new Map<string, Set<string>>();
   const reportedFor = (run: WorkflowRun) => reported.get(run.metadata.uid) ?? new Set<string>();
 
-  /** Actions that the cache holds for pending and the status does not record. */
+  /** Returns the actions that are pending in the cache and not recorded in the status. */
   function cached(run: WorkflowRun): WorkflowAction[] {
     const recorded = new Set(run.status?.appliedActions?.map(({ uid }) => uid));
     const isOpen = (action: WorkflowAction) =>
@@ -72,7 +72,7 @@ export function createActionInbox(deps: ControllerDeps, informers: Informers): A
       const { namespace } = run.metadata;
       const pending: WorkflowAction[] = [];
       for (const { metadata } of inOrder(cached(run)).slice(0, freeSlots)) {
-        // An action is applied once, for ever: that it is pending is not left to a cache.
+        // Applying an action is irreversible, so do not trust the cache that it is still pending.
         const live = await answering.find({ uid: metadata.uid, name: metadata.name }, namespace);
         if (live !== undefined && (live.status?.phase ?? "Pending") === "Pending") pending.push(live);
       }

@@ -1,4 +1,4 @@
-/** What each action makes of each run, as a table: how a run ends is part of what people build on, and must not change unseen. */
+/** A table of the effect of each action on each kind of run. Users depend on how a run ends, so it must not change unnoticed. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
@@ -30,7 +30,7 @@ async function shown(): Promise<string> {
   return `${[phase, reason].filter(Boolean).join(" ")}${marks === "" ? "" : ` (${marks})`}: ${parts.join(", ")}`;
 }
 
-/** Ends everything that runs: what was asked to end is cancelled, the rest succeeds. */
+/** Ends all running Runs. Runs that were asked to terminate are cancelled, and the others succeed. */
 async function endAll(): Promise<void> {
   for (let round = 0; round < 8; round++) {
     for (const [id, each] of Object.entries((await world.status("ci")).jobs ?? {})) {
@@ -43,7 +43,10 @@ async function endAll(): Promise<void> {
 }
 
 const selected = { nodeFieldSelector: "type=Gate" };
-/** Shape, action, its answer; the run after it, and when everything has ended. A matrix is at work while an instance is. */
+/**
+ * The columns are the shape, the action, its result, the run after the action, and the run after everything has ended. A matrix
+ * is running while any instance is running.
+ */
 const table: readonly (readonly [
   shape: string,
   action: string,
@@ -199,7 +202,7 @@ const rows = table.map(([shape, action, answer, then, end, parameters]) => ({
   ...{ shape, action, answer, then, end, parameters },
 }));
 
-test.each(rows)("as in the table: $what", async ({ shape, action, answer, then, end, parameters = {} }) => {
+test.each(rows)("matches the table: $what", async ({ shape, action, answer, then, end, parameters = {} }) => {
   const { jobs = {}, spec = {} } = shapes[shape] ?? {};
   await world.run("ci", jobs, spec);
   expect((await world.ask("ci", action, parameters)).reason).toBe(answer);
@@ -245,7 +248,7 @@ test.each(Object.entries(ways))("no action but Retry touches a run that %s", asy
   }
 });
 
-test("that it was stopped, out of time, or failed by a job, are three different reasons; Events call none of them a success", async () => {
+test("stop, timeout and job failure have distinct reasons, and no Event reports them as a success", async () => {
   const reasonOf = async (name: string) => (await world.status(name)).reason;
   await world.run("stopped", { a: gate });
   await world.ask("stopped", "Stop");

@@ -1,4 +1,4 @@
-/** A matrix under one set of values after the other: who is kept, who runs, and that no past is lost. */
+/** Retries a matrix with successive sets of values. Checks which instances are kept, which run, and that no history is lost. */
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -23,17 +23,17 @@ const compiled = compileWorkflow(
 );
 
 const letters = fc.uniqueArray(fc.constantFrom("a", "b", "c", "d", "e"), { minLength: 1, maxLength: 5 });
-/** The values of a matrix, how its instances end (one that is skipped never runs), and how often they repeat themselves before. */
+/** The values of a matrix, the outcome of each instance, and how often it retries first. A skipped instance never runs. */
 const round = fc.record({
   list: letters,
   ends: fc.array(fc.constantFrom("Succeeded", "Failed", "Skipped"), { minLength: 5, maxLength: 5 }),
   repeats: fc.nat(2),
 });
 
-/** What has happened to each value so far: `number phase`, in order. */
+/** The history of each value, as an ordered list of `number phase`. */
 type Past = Map<unknown, string[]>;
 
-test("instances are told by their values through any row of Retries", () => {
+test("instances are identified by their values across any sequence of Retries", () => {
   if (!compiled.ok) throw new Error("it does not compile");
   fc.assert(
     fc.property(fc.array(round, { minLength: 2, maxLength: 6 }), ([first, ...rounds]) => {
@@ -50,7 +50,7 @@ test("instances are told by their values through any row of Retries", () => {
         if (!chosen.ok) throw new Error(chosen.message);
         const before = structuredClone(jobs);
         jobs = reopenJobs(jobs, chosen.set, index + 2, index * 1000);
-        // Its time is that of this attempt, like that of its run.
+        // Like the run, the job has the start time of this attempt.
         if (chosen.set.size > 0) expect(jobs.m?.startTime).toBe(timestamp(index * 1000));
         expect(Object.keys(jobs).sort()).toEqual(["m", ...list.map((_, at) => `m.${at}`)].sort());
         expect(list.map((_, at) => jobs[`m.${at}`]?.matrix?.n)).toEqual(list);
@@ -68,7 +68,7 @@ test("instances are told by their values through any row of Retries", () => {
 
 const instancesOf = ({ m: _, ...instances }: Record<string, JobStatus>): JobStatus[] => Object.values(instances);
 
-/** Everything that waits runs, repeats itself so many times, and ends. */
+/** Runs every waiting instance, retries it the given number of times, and ends it. */
 function run(
   jobs: Record<string, JobStatus>,
   ends: readonly ("Succeeded" | "Failed" | "Skipped")[],
@@ -88,7 +88,7 @@ function run(
     }
     let { attempt = 1, attempts = [] } = job;
     for (let n = 0; n <= repeats; n++) {
-      // Names of children have it in them.
+      // The names of children contain the attempt number.
       expect(used).not.toContain(`${id} ${attempt}`);
       used.add(`${id} ${attempt}`);
       told.push(`${attempt} ${n === repeats ? phase : "Failed"}`);
@@ -106,7 +106,7 @@ function run(
   };
 }
 
-/** The pasts that a status tells: of its instances, and of those that have left. */
+/** Returns the histories in a status, for both current and former instances. */
 function remembered({ m, ...instances }: Record<string, JobStatus>): Past {
   const tell = (attempts: JobStatus["attempts"] = []) => attempts.map(({ number, phase }) => `${number} ${phase}`);
   const pasts = [

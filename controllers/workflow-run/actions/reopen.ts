@@ -32,7 +32,7 @@ export function reopenJobs(
   return next;
 }
 
-/** A job with a matrix and those of its instances that are known by now. */
+/** Reopens a matrix job and its known instances. */
 function reopenMatrix(
   jobs: Jobs,
   id: string,
@@ -44,7 +44,7 @@ function reopenMatrix(
     const instance = memberOf(jobs, key);
     return instance === undefined ? [] : [[key, instance] as const];
   });
-  // Names of children have the number of the attempt in them, and an instance may get the id of another one: no number comes again.
+  // Never reuse an attempt number. The names of children contain it, and an instance may get the former ID of another instance.
   const highest = Math.max(old.attempt ?? 1, ...instances.map(([, { attempt = 0 }]) => attempt));
   const opened = { runAttempt, attempt: highest + 1 };
   const stay = rerun === "all" ? new Set() : new Set(rerun.map(({ from }) => from));

@@ -46,7 +46,7 @@ async function failed(): Promise<void> {
   await world.finish("ci", "deploy", "one", "Failed");
 }
 
-test("the new attempt has the inputs that the Retry gives, typed as the Workflow declares them, and the others as before", async () => {
+test("the new attempt gets the Retry's inputs with their declared types, and keeps the others", async () => {
   await failed();
   expect(await retry({ region: "south", count: "7" })).toMatchObject({
     phase: "Succeeded",
@@ -58,7 +58,7 @@ test("the new attempt has the inputs that the Retry gives, typed as the Workflow
   expect(env).toEqual(expect.arrayContaining(["south", "7"]));
   await world.finish("ci", "deploy", "one");
   await world.finish("ci", "report", "one", "Failed");
-  // They stay until another Retry gives others.
+  // The inputs persist until another Retry changes them.
   await retry({ note: "second" });
   expect((await world.status("ci")).inputs).toEqual({ region: "south", count: 7, note: "second" });
   expect((await world.target("ci")).spec.inputs).toEqual({ count: 2, note: "first" });
@@ -73,7 +73,7 @@ test.each([
   ["a value of another type", { count: "many" }, 'spec.retry.inputs.count: "many" is not a number. Use a number'],
   ["a value that is no option", { region: "east" }, '"east" is not one of the options. Choose one of north and south.'],
   ["a list", { note: ["a"] }, "spec.retry.inputs.note: "],
-])("%s refuses the Retry with words that tell what would work, and nothing changes", async (_, inputs, message) => {
+])("%s rejects the Retry with advice, and nothing changes", async (_, inputs, message) => {
   await failed();
   const before = JSON.stringify(await world.target("ci"));
   const answer = await retry(inputs);
@@ -82,7 +82,7 @@ test.each([
   expect(JSON.stringify(await world.target("ci"))).toBe(before);
 });
 
-test("a WorkflowRun with jobs of its own has no inputs to give", async () => {
+test("a WorkflowRun with inline jobs accepts no inputs", async () => {
   await world.run("ci", { a: job(["one"]) });
   await world.finish("ci", "a", "one", "Failed");
   expect(await retry({ x: "1" })).toMatchObject({
@@ -91,7 +91,7 @@ test("a WorkflowRun with jobs of its own has no inputs to give", async () => {
   });
 });
 
-test("what used a value that is another one now runs again with all that waits for it, also when it had succeeded", async () => {
+test("a job that used a changed input reruns with its dependents, even if it had succeeded", async () => {
   const spec: WorkflowSpec = {
     inputs: { x: {}, y: {} },
     jobs: {
@@ -110,14 +110,14 @@ test("what used a value that is another one now runs again with all that waits f
   expect(JSON.stringify((await jobs()).other)).toBe(kept);
 });
 
-test("a value that is none yet, and one that changes nothing, leave the rest of the Retry as it is", async () => {
+test("inputs that change no value do not affect the rest of the Retry", async () => {
   await failed();
   expect(await retry({ count: "2", region: "north" })).toMatchObject({ phase: "Succeeded" });
   expect((await world.status("ci")).inputs).toBeUndefined();
   expect(await phases()).toEqual(["build Succeeded", "deploy Running", "report Waiting"]);
 });
 
-test("inputs do not open a run that has succeeded, and a selector does not keep what used the old value", async () => {
+test("inputs do not reopen a successful run, and a selector does not keep jobs that used the old value", async () => {
   await failed();
   const answer = await retry({ note: "second" }, { nodeFieldSelector: "job=deploy" });
   expect(answer).toMatchObject({ phase: "Succeeded" });
@@ -127,7 +127,7 @@ test("inputs do not open a run that has succeeded, and a selector does not keep 
   expect(await retry({ note: "third" })).toMatchObject({ phase: "Failed", reason: "NothingToRetry" });
 });
 
-/** Everything that asks for an input: an `if`, a matrix, a job that is a Workflow, an output. */
+/** Everything that can read an input: an `if`, a matrix, a job that calls a Workflow, and an output. */
 test("conditions, child WorkflowRuns and outputs see the new value", async () => {
   await world.plane.create(workflows, {
     metadata: { name: "inner", namespace },
@@ -158,7 +158,7 @@ test("conditions, child WorkflowRuns and outputs see the new value", async () =>
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", outputs: { greeted: "berta" } });
 });
 
-test("outputs of the run that have no value with the old one are computed again, though no job runs", async () => {
+test("run outputs that had no value with the old input are recomputed, although no job runs", async () => {
   const spec: WorkflowSpec = {
     inputs: { list: {} },
     outputs: { first: { value: "${{ fromJSON(inputs.list)[0] }}" } },
@@ -190,7 +190,7 @@ const fan: WorkflowSpec = {
 };
 const done = (n: string) => ["Succeeded", { outputs: { n } }] as const;
 
-/** The instances of a and c succeeded, that of b failed. */
+/** Instances a and c succeeded, and instance b failed. */
 async function fanned(): Promise<void> {
   await run(fan, {});
   await world.finish("ci", "first", "one");
@@ -203,7 +203,7 @@ const matrix = async () =>
     .filter(([id]) => id.startsWith("m."))
     .map(([id, { matrix: values, phase, attempt }]) => `${id} ${values?.n} ${phase} ${attempt}`);
 
-test("an instance is told by its values: those that stay are kept byte for byte, new ones run, others leave with their history", async () => {
+test("instances with unchanged values are kept, new ones run, and removed ones keep their history", async () => {
   await fanned();
   const before = await jobs();
   const runsBefore = (await world.plane.client.of(runs).list({ namespace })).items.length;
@@ -221,7 +221,7 @@ test("an instance is told by its values: those that stay are kept byte for byte,
       { id: "m.1", matrix: { n: "b" }, attempts: [{ number: 1, phase: "Failed", reason: "StepFailed" }] },
     ],
   });
-  // What they have done stays to be looked at.
+  // Their Runs are kept for inspection.
   expect((await world.plane.client.of(runs).list({ namespace })).items).toHaveLength(runsBefore + 1);
   await world.finish("ci", "m.1", "one", ...done("d"));
   expect((await jobs()).m).toMatchObject({ phase: "Succeeded", outputs: { last: "d" } });
@@ -230,7 +230,7 @@ test("an instance is told by its values: those that stay are kept byte for byte,
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", progress: "4/4" });
 });
 
-test("values that come back find their history, and no id has an attempt of one number twice", async () => {
+test("returning values get their history back, and no ID reuses an attempt number", async () => {
   await fanned();
   await retry({ list: '["c","d"]' });
   await world.finish("ci", "m.1", "one", "Failed");
@@ -242,7 +242,7 @@ test("values that come back find their history, and no id has an attempt of one 
   expect(after["m.3"]?.attempts).toMatchObject([{ number: 2, phase: "Failed" }]);
 });
 
-test("when only instances leave, nothing of the matrix runs, and what waits for it does", async () => {
+test("if instances are only removed, the matrix does not run but its dependents do", async () => {
   await fanned();
   expect(await retry({ list: '["a","c"]' })).toMatchObject({
     message: "WorkflowRun ci was restarted: 1 job will run again; no longer in the matrix: m.1",
@@ -252,7 +252,7 @@ test("when only instances leave, nothing of the matrix runs, and what waits for 
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("inputs under which a matrix has no values, or too many, refuse the Retry", async () => {
+test("a Retry is rejected if its inputs give a matrix no values or too many", async () => {
   await fanned();
   const none = await retry({ list: "[]" });
   expect(none).toMatchObject({ phase: "Failed", reason: "InvalidInputs" });
@@ -262,7 +262,7 @@ test("inputs under which a matrix has no values, or too many, refuse the Retry",
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", attempt: 1 });
 });
 
-test("a matrix whose job uses the value elsewhere, too, runs again wholly, and its instances keep their history", async () => {
+test("a matrix whose job also uses the value elsewhere reruns fully, and keeps instance history", async () => {
   const spec: WorkflowSpec = {
     inputs: { list: {}, flag: {} },
     jobs: {

@@ -1,4 +1,4 @@
-/** What other engines have got wrong in retries, one after the other. */
+/** Retry scenarios that other workflow engines have gotten wrong. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
@@ -25,7 +25,7 @@ const diamond: Record<string, JobSpec> = {
   d: job(["one"], { needs: ["b", "c"] }),
 };
 
-test("stopped while one branch runs: the other is kept, and what comes behind both runs", async () => {
+test("after a stop during one branch, the other branch is kept and the job that needs both runs", async () => {
   await world.run("ci", diamond);
   await world.finish("ci", "a", "one");
   await world.finish("ci", "b", "one");
@@ -43,7 +43,7 @@ test("stopped while one branch runs: the other is kept, and what comes behind bo
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("stopped, retried and stopped again and again: the graph stays whole, and the run ends well when its jobs do", async () => {
+test("after repeated stops and retries the graph is intact, and the run succeeds when its jobs do", async () => {
   await world.run("ci", diamond);
   await world.finish("ci", "a", "one");
   for (let round = 1; round < 4; round++) {
@@ -59,7 +59,7 @@ test("stopped, retried and stopped again and again: the graph stays whole, and t
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 4 });
 });
 
-test("a job behind a matrix fails: twenty copies reset the same jobs, and each ends well", async () => {
+test("when a job after a matrix fails, twenty copies reset the same jobs and all succeed", async () => {
   const spec: Record<string, JobSpec> = {
     a: job(["one"]),
     b: job(["one"], { needs: ["a"] }),
@@ -84,7 +84,7 @@ test("a job behind a matrix fails: twenty copies reset the same jobs, and each e
   expect([...sets]).toEqual(["a Succeeded 1,b Succeeded 1,d Running 2,m Succeeded 0,m.0 Succeeded 1,m.1 Succeeded 1"]);
 });
 
-test("a matrix of jobs with retries of their own: a second Retry finds no group that nothing will end, and they count anew", async () => {
+test("a second Retry of a matrix with job retries leaves no stuck group, and resets the retry counts", async () => {
   await world.run("ci", { m: job(["one"], { ...fan([1, 2], { "fail-fast": false }), retry: { attempts: 2 } }) });
   const failTwice = async () => {
     await world.finish("ci", "m.1", "one", "Failed");
@@ -108,7 +108,7 @@ const exit: Record<string, JobSpec> = {
   x: job(["one"], { needs: ["a"], if: "always()" }),
 };
 
-test("only the job that cleans up failed: it runs again, and what it cleans up after is not touched", async () => {
+test("if only the cleanup job failed, it reruns and the jobs before it are untouched", async () => {
   await world.run("ci", exit);
   await world.finish("ci", "a", "one");
   await world.finish("ci", "x", "one", "Failed");
@@ -119,7 +119,7 @@ test("only the job that cleans up failed: it runs again, and what it cleans up a
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("a job that cleans up runs with every attempt of the run, also if it had succeeded; a selector may name it", async () => {
+test("a cleanup job reruns on every attempt even if it succeeded, and a selector may name it", async () => {
   await world.run("ci", exit);
   await world.finish("ci", "a", "one", "Failed");
   await world.finish("ci", "x", "one");
@@ -135,7 +135,7 @@ test("a job that cleans up runs with every attempt of the run, also if it had su
   expect(await phases()).toEqual(["a Succeeded 2", "x Running 4"]);
 });
 
-test("a run that was out of time gets all of it again, and the TTL counts from its new end", async () => {
+test("a timed-out run gets its full timeout again, and the TTL counts from its new end", async () => {
   await world.run("ci", { a: job(["one"]) }, { timeout: "5s", ttlSecondsAfterFinished: 60 });
   await world.plane.elapse(5000);
   await world.finish("ci", "a", "one", "Cancelled");
@@ -146,13 +146,13 @@ test("a run that was out of time gets all of it again, and the TTL counts from i
   expect(await world.status("ci")).toMatchObject({ phase: "Running" });
   await world.finish("ci", "a", "one", "Failed");
   await world.plane.elapse(59_000);
-  // The time of the first end is over for long.
+  // The TTL of the first end expired long ago.
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "JobFailed", attempt: 2 });
   await world.plane.elapse(2000);
   expect(await world.plane.find(workflowRuns, "ci")).toBeUndefined();
 });
 
-test("a run that goes on is not deleted when the TTL of its first end is over", async () => {
+test("a retried run is not deleted when the TTL of its first end expires", async () => {
   await world.run("ci", { a: job(["one"]) }, { ttlSecondsAfterFinished: 60 });
   await world.finish("ci", "a", "one", "Failed");
   await world.plane.elapse(59_000);
@@ -161,7 +161,7 @@ test("a run that goes on is not deleted when the TTL of its first end is over", 
   expect(await world.status("ci")).toMatchObject({ phase: "Running" });
 });
 
-test("nothing of the end before reaches the new attempt", async () => {
+test("nothing from the previous end carries over to the new attempt", async () => {
   await world.run("ci", { a: job(["one"], { timeout: "20s" }), b: job(["one"], { needs: ["a"] }) }, { suspend: true });
   await world.ask("ci", "Resume");
   await world.plane.elapse(15_000);
@@ -176,14 +176,14 @@ test("nothing of the end before reaches the new attempt", async () => {
     expect(status).not.toHaveProperty(field);
   expect((await world.child("ci", "a", "one"))?.spec.termination).toBeUndefined();
   expect(await phases()).toEqual(["a Running 2", "b Waiting 0"]);
-  // Its own time counts from the new start, too.
+  // Its own timeout also counts from the new start.
   await world.plane.elapse(4000);
   expect(await phases()).toEqual(["a Running 2", "b Waiting 0"]);
   await world.plane.elapse(2000);
   expect((await jobs()).a).toMatchObject({ phase: "Stopping", reason: "Timeout" });
 });
 
-test("the write that opens the attempts takes the end away and records the action", async () => {
+test("the write that opens the attempts also clears the end and records the action", async () => {
   await world.run("ci", diamond);
   await world.ask("ci", "Terminate");
   await world.finish("ci", "a", "one", "Cancelled");
@@ -207,7 +207,7 @@ test("the write that opens the attempts takes the end away and records the actio
   expect(first).not.toHaveProperty("shutdown");
 });
 
-test("the unit is the job: all of its steps run again, and what the steps before have left is history", async () => {
+test("a retried job reruns all of its steps, and their earlier results become history", async () => {
   await world.run("ci", { a: job(["one", "two"]) });
   await world.finish("ci", "a", "one", "Succeeded", { outputs: { x: "old" } });
   await world.finish("ci", "a", "two", "Failed");
@@ -222,13 +222,13 @@ test("the unit is the job: all of its steps run again, and what the steps before
     });
 });
 
-test("a run that was stopped although all of its jobs ended well has nothing to run again", async () => {
+test("a stopped run whose jobs all succeeded has nothing to rerun", async () => {
   await world.run("ci", exit);
   await world.finish("ci", "a", "one");
   await world.ask("ci", "Stop");
   await world.finish("ci", "x", "one");
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
-  // What cleans up is no reason for a Retry by itself.
+  // A cleanup job alone is not a reason for a Retry.
   expect(await world.ask("ci", "Retry")).toMatchObject({
     reason: "NothingToRetry",
     message: expect.stringContaining("to rerun some of them, set restartSuccessful and nodeFieldSelector"),
@@ -252,7 +252,7 @@ test("a job that was kept by one Retry is kept by the next", async () => {
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 3 });
 });
 
-test("one of several failed instances that a selector names runs, although fail-fast would end it for the others", async () => {
+test("a selected failed instance runs, although fail-fast would cancel it for the other failures", async () => {
   await world.run("ci", { m: job(["one"], fan([1, 2, 3], { "max-parallel": 1 })), z: job(["one"], { needs: ["m"] }) });
   await world.finish("ci", "m.0", "one", "Failed");
   expect(await phases()).toEqual(["m Failed 0", "z Skipped 0", "m.0 Failed 1", "m.1 Skipped 1", "m.2 Skipped 1"]);
@@ -261,12 +261,12 @@ test("one of several failed instances that a selector names runs, although fail-
   await world.finish("ci", "m.1", "one");
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "JobFailed" });
   await world.ask("ci", "Retry");
-  // What fails in this attempt ends the others as ever.
+  // A failure in this attempt cancels the other instances as usual.
   await world.finish("ci", "m.0", "one", "Failed");
   expect(await phases()).toMatchObject(expect.arrayContaining(["m.1 Succeeded 2", "m.2 Skipped 3"]));
 });
 
-test("whoever retries at once does not wait until everything is tidied up after the end", async () => {
+test("an immediate Retry does not wait for the housekeeping after the end", async () => {
   const { api, clock } = world.plane;
   const isTidying = ({ verb, resource }: FaultRequest) =>
     verb === "patch" && resource.startsWith("persistentworkspaces.");
@@ -285,11 +285,11 @@ test("whoever retries at once does not wait until everything is tidied up after 
   const { name } = (await world.create("ci", "Retry")).metadata;
   await world.plane.until(async () => (await world.action(name)).status?.phase === "Succeeded");
   expect(clock.now() - begun).toBeLessThan(2000);
-  // It is made up for.
+  // The housekeeping is completed later.
   await world.plane.until(() => tidied >= n.length);
 });
 
-test("a run as an earlier version has left it goes on", async () => {
+test("a run left by an earlier version continues", async () => {
   const time = "2026-01-01T00:00:01.000000Z";
   const ended = { startTime: time, completionTime: time };
   const steps = (phase: "Succeeded" | "Failed", runName: string) => [{ name: "one", phase, runName, ...ended }];
@@ -341,7 +341,7 @@ test("a run as an earlier version has left it goes on", async () => {
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 3 });
 });
 
-test("a run that is gone is not found, also when another one has its name and the action the uid of the first", async () => {
+test("an action with the UID of a deleted run does not match a new run with the same name", async () => {
   const first = await world.run("ci", { a: job(["one"]) });
   const workflowRef = { name: "ci", uid: first.metadata.uid };
   await world.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
@@ -358,7 +358,7 @@ test("a run that is gone is not found, also when another one has its name and th
   expect(await phases()).toEqual(["a Running 1"]);
 });
 
-test("what a run has frozen is asked of its copy: without it there is nothing to run again", async () => {
+test("a run cannot be retried without the snapshot of its templates", async () => {
   const metadata = { name: "wf", namespace };
   await world.plane.create(workflows, { metadata, spec: { jobs: { a: job(["one"]) } } });
   await world.plane.create(workflowRuns, {
@@ -378,7 +378,7 @@ test("what a run has frozen is asked of its copy: without it there is nothing to
   });
 });
 
-test("a job that is a Workflow runs again in a new WorkflowRun, whole; the one before stays and cannot be retried by itself", async () => {
+test("a job that calls a Workflow reruns in a new WorkflowRun, and the old one is kept but not retryable", async () => {
   await world.plane.create(workflows, {
     metadata: { name: "inner", namespace },
     spec: { jobs: { good: job(["one"]), bad: job(["one"], { needs: ["good"] }) } },
@@ -402,7 +402,7 @@ test("a job that is a Workflow runs again in a new WorkflowRun, whole; the one b
   expect(second).not.toBe(first);
   expect(await inner("kept")).toBe(kept);
   expect(await world.status(first)).toMatchObject({ phase: "Failed" });
-  // Nothing of the child before is kept: its jobs are not those of this run.
+  // Nothing from the previous child is kept, because its jobs do not belong to this run.
   expect(await phases(second)).toEqual(["good Running 1", "bad Waiting 0"]);
   for (const step of ["good", "bad"]) await world.finish(second, step, "one");
   await world.plane.settle();

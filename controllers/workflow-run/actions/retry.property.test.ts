@@ -1,4 +1,4 @@
-/** Retries of any graph, ended anyhow at any point. */
+/** Tests Retries of arbitrary graphs that ended in any way at any point. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
@@ -51,7 +51,7 @@ const graphs: fc.Arbitrary<Jobs> = fc
     ),
   );
 
-/** What happens until the run has ended: a child Run ends, or somebody acts. */
+/** An event before the run ends. Either a child Run ends, or a user performs an action. */
 type Move =
   | { readonly which: number; readonly as: "Succeeded" | "Failed" | "Cancelled" }
   | { readonly act: "Stop" | "Terminate" | "Suspend" | "Resume" };
@@ -65,7 +65,7 @@ const movesOfAttempt: fc.Arbitrary<readonly Move[]> = fc.array(
   { maxLength: 8 },
 );
 
-/** A run, and everything that is seen of it. */
+/** A run and its observed history. */
 class Story {
   readonly world = new ActionWorld();
   readonly seen: WorkflowRunStatus[] = [];
@@ -118,11 +118,11 @@ class Story {
       { phase, ...claimed, ...why, completionTime: now },
     ] as const)
       object = await this.world.plane.client.of(runs).update({ ...object, status }, "status");
-    // A run with many jobs gathers what happens for a moment.
+    // A run with many jobs batches events for a moment.
     await this.world.plane.elapse(100);
   }
 
-  /** Everything that is at work ends, until the run has. */
+  /** Ends all running work until the run has ended. */
   async finishAll(as: "Succeeded" | "Failed"): Promise<void> {
     for (let round = 0; !hasEnded((await this.status()).phase); round++) {
       if (round > 60) throw new Error(`it does not end: ${JSON.stringify(await this.status())}`);
@@ -133,11 +133,11 @@ class Story {
   }
 }
 
-/** Which attempt of which step a child is. */
+/** Identifies the step and attempt that a child belongs to. */
 const keyOf = ({ metadata }: Run): string =>
   [labels.job, labels.step, labels.attempt].map((label) => metadata.labels?.[label]).join(" ");
 
-/** No child twice, and none at work that is not the step at work of the current attempt of its job. */
+/** Checks that no child is duplicated, and that every running child belongs to the running step of its job's current attempt. */
 async function checkChildren(story: Story): Promise<void> {
   const children = await story.children();
   const keys = children.map(keyOf);
@@ -154,7 +154,10 @@ async function checkChildren(story: Story): Promise<void> {
 const ranks = ["Waiting", "Queued", "Running", "Stopping"];
 const rank = ({ phase }: JobStatus): number => (hasEnded(phase) ? ranks.length : ranks.indexOf(phase));
 
-/** Within an attempt of the run no job goes back, and what has ended stays as it is; attempts never fall. */
+/**
+ * Checks that, within an attempt of the run, no job moves backwards and finished jobs do not change. Attempt numbers never
+ * decrease.
+ */
 function checkStory(seen: readonly WorkflowRunStatus[]): void {
   for (const [index, after] of seen.entries()) {
     const before = seen[index - 1];
@@ -172,7 +175,7 @@ function checkStory(seen: readonly WorkflowRunStatus[]): void {
   }
 }
 
-/** Retries a run that has ended, and compares with what was to be expected; whether there was anything to do. */
+/** Retries a finished run and checks the result against the expectation. Returns whether there was anything to retry. */
 async function retry(story: Story, spec: Jobs): Promise<boolean> {
   const compiled = compileWorkflow({ jobs: spec }, { path: "spec" });
   if (!compiled.ok) throw new Error("the graph does not compile");
@@ -209,7 +212,7 @@ async function retry(story: Story, spec: Jobs): Promise<boolean> {
   return true;
 }
 
-/** Plays the moves of each attempt, retries, and lets the last attempt end well. */
+/** Plays the moves of each attempt, retries, and lets the last attempt succeed. */
 async function play(story: Story, spec: Jobs, attempts: readonly (readonly Move[])[]): Promise<void> {
   await story.begin(spec);
   for (const moves of attempts) {
@@ -219,7 +222,7 @@ async function play(story: Story, spec: Jobs, attempts: readonly (readonly Move[
     }
     await story.finishAll("Failed");
     await checkChildren(story);
-    // A run that was stopped has failed, also when every job had ended well: there is nothing to run again then.
+    // A stopped run has failed even if every job succeeded. In that case there is nothing to rerun.
     if (!(await retry(story, spec))) return;
     await checkChildren(story);
   }
@@ -228,7 +231,7 @@ async function play(story: Story, spec: Jobs, attempts: readonly (readonly Move[
   expect((await story.status()).phase).toBe("Succeeded");
 }
 
-test("whatever became of a run: a Retry keeps what is kept, uses no number twice, leaves nothing running, and it ends well at last", async () => {
+test("a Retry of any run preserves kept jobs, reuses no attempt, leaks nothing and finally succeeds", async () => {
   await fc.assert(
     fc.asyncProperty(graphs, fc.array(movesOfAttempt, { minLength: 1, maxLength: 3 }), async (spec, attempts) => {
       const story = new Story();

@@ -29,7 +29,7 @@ async function failed(): Promise<void> {
   expect(await phases()).toEqual(["a Succeeded 1", "b Succeeded 1", "c Failed 1", "d Skipped 0"]);
 }
 
-test("what failed and what never ran gets another attempt; what is kept stays byte for byte", async () => {
+test("failed and unstarted jobs get another attempt, and kept jobs are unchanged", async () => {
   await failed();
   const before = await world.status("ci");
   const answer = await world.ask("ci", "Retry");
@@ -51,7 +51,7 @@ test("what failed and what never ran gets another attempt; what is kept stays by
   expect(await phases()).toEqual(["a Succeeded 1", "b Succeeded 1", "c Succeeded 2", "d Succeeded 1"]);
 });
 
-test("an attempt has Runs and a workspace of its own; those of the one before stay", async () => {
+test("each attempt has separate Runs and a separate workspace, and the earlier ones are kept", async () => {
   await failed();
   const old = await world.child("ci", "c", "one");
   await world.ask("ci", "Retry");
@@ -61,11 +61,11 @@ test("an attempt has Runs and a workspace of its own; those of the one before st
   expect((await world.plane.find(runs, old?.metadata.name ?? ""))?.status?.phase).toBe("Failed");
   const { items } = await world.plane.client.of(persistentWorkspaces).list({ namespace });
   const ofC = items.filter(({ metadata }) => metadata.labels?.["workflows.kruntimes.io/job"] === "c");
-  // The one before has its TTL since its attempt has ended.
+  // The previous workspace got its TTL when its attempt ended.
   expect(ofC.map(({ spec }) => spec.ttlSecondsAfterUnused !== undefined).sort()).toEqual([false, true]);
 });
 
-test("a run that was stopped goes on, and the deadline counts from the new attempt", async () => {
+test("a stopped run continues, and the deadline counts from the new attempt", async () => {
   await world.run("ci", diamond, { timeout: "60s" });
   await world.finish("ci", "a", "one");
   await world.plane.elapse(50_000);
@@ -84,7 +84,7 @@ test("a run that was stopped goes on, and the deadline counts from the new attem
   expect(await world.status("ci")).toMatchObject({ phase: "Stopping", reason: "TimedOut" });
 });
 
-test("spec.shutdown and spec.suspend of the attempt before do not reach the new one", async () => {
+test("spec.shutdown and spec.suspend of the previous attempt do not affect the new one", async () => {
   await world.run("ci", diamond, { suspend: true });
   await world.change("ci", { shutdown: "Terminate" });
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated", suspended: true });
@@ -93,7 +93,7 @@ test("spec.shutdown and spec.suspend of the attempt before do not reach the new 
   expect(await world.status("ci")).toMatchObject({ phase: "Running", attempt: 2 });
 });
 
-test("a selector narrows what runs again, and restartSuccessful widens it to what it names and all behind that", async () => {
+test("a selector narrows the rerun, and restartSuccessful adds the matching jobs and their dependents", async () => {
   await failed();
   const selected = { retry: { nodeFieldSelector: "job=b" } };
   expect(await world.ask("ci", "Retry", selected)).toMatchObject({
@@ -128,7 +128,7 @@ test("a run that succeeded needs restartSuccessful and a selector", async () => 
   expect(await phases()).toEqual(["a Running 2", "b Waiting 2"]);
 });
 
-test("a Retry before the end, of what never began, and with a selector that cannot be read, is refused", async () => {
+test("a Retry is rejected for an unfinished run, a run that never started, or an invalid selector", async () => {
   await world.run("ci", diamond);
   expect(await world.ask("ci", "Retry")).toMatchObject({ phase: "Failed", reason: "WorkflowNotCompleted" });
   await world.run("bad", { a: job(["one"], { needs: ["a"] }) });
@@ -149,7 +149,7 @@ const consumer: Record<string, JobSpec> = {
   },
 };
 
-test("an artifact of a kept job whose Run is gone refuses the Retry, and nothing changes", async () => {
+test("a Retry is rejected if the Run with a kept job's artifact was deleted", async () => {
   await world.run("ci", consumer);
   const child = await world.child("ci", "make", "one");
   const path = `runs/${child?.metadata.uid}/artifacts/dist`;
@@ -163,7 +163,7 @@ test("an artifact of a kept job whose Run is gone refuses the Retry, and nothing
   const ref = { ...artifact, digest: `sha256:${"0".repeat(64)}` } as const;
   await world.finish("ci", "make", "one", "Succeeded", { artifactRefs: [ref as never] });
   const status = await world.status("ci");
-  // Without a store the consumer cannot start: that is a failure like any other.
+  // Without a store the consumer cannot start, which is an ordinary failure.
   expect(status).toMatchObject({ phase: "Failed" });
   expect(await world.ask("ci", "Retry"), "as long as the Run is there").toMatchObject({ phase: "Succeeded" });
   await world.plane.until(async () => (await world.status("ci")).appliedActions === undefined);
@@ -174,7 +174,7 @@ test("an artifact of a kept job whose Run is gone refuses the Retry, and nothing
   expect(JSON.stringify(await world.target("ci"))).toBe(before);
 });
 
-test("of a matrix the instances that succeeded are kept", async () => {
+test("the successful instances of a matrix are kept", async () => {
   const strategy = { matrix: { n: [1, 2, 3] }, "fail-fast": false };
   await world.run("ci", { m: job(["one"], { strategy }), z: job(["one"], { needs: ["m"] }) });
   await world.finish("ci", "m.0", "one");

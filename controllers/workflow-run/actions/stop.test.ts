@@ -13,7 +13,7 @@ const chain = { a: job(["one"]), b: job(["two"], { needs: ["a"] }) };
 test.each([
   ["Stop", "Stopped", "stopped"],
   ["Terminate", "Terminated", "terminated"],
-])("%s asks what runs to end, and the run has ended when that has", async (action, reason, word) => {
+])("%s asks running work to terminate, and the run ends when that work has ended", async (action, reason, word) => {
   await world.run("ci", chain);
   const answer = await world.ask("ci", action, action === "Stop" ? { stop: { message: "wrong branch" } } : {});
   expect(answer).toMatchObject({
@@ -39,7 +39,7 @@ test.each([
   expect(ended.appliedActions).toBeUndefined();
 });
 
-test("what ends well before it could be ended counts, and the run is stopped all the same", async () => {
+test("a step that succeeds before it is terminated counts, but the run is still stopped", async () => {
   await world.run("ci", { a: job(["one"]) });
   await world.ask("ci", "Stop");
   await world.finish("ci", "a", "one", "Succeeded");
@@ -48,7 +48,7 @@ test("what ends well before it could be ended counts, and the run is stopped all
   expect(ended.jobs?.a?.steps?.[0]?.phase).toBe("Succeeded");
 });
 
-test("severity never falls: Stop after Terminate changes nothing, Terminate after Stop does", async () => {
+test("Terminate overrides Stop, but Stop after Terminate changes nothing", async () => {
   await world.run("ci", chain);
   await world.ask("ci", "Terminate");
   const before = await world.target("ci");
@@ -63,7 +63,7 @@ test("severity never falls: Stop after Terminate changes nothing, Terminate afte
   expect(await world.status("other")).toMatchObject({ shutdown: "Terminate", reason: "Terminated" });
 });
 
-test("a repeat succeeds and writes nothing to the run", async () => {
+test("a repeated action succeeds and writes nothing to the run", async () => {
   await world.run("ci", chain);
   await world.ask("ci", "Stop", {}, { name: "first" });
   const { resourceVersion } = (await world.target("ci")).metadata;
@@ -71,7 +71,7 @@ test("a repeat succeeds and writes nothing to the run", async () => {
   expect((await world.target("ci")).metadata.resourceVersion).toBe(resourceVersion);
 });
 
-test("no WorkflowRun of that name, and one of another uid, are not found", async () => {
+test("a missing WorkflowRun, or one with another UID, is reported as not found", async () => {
   const missing = await world.ask("ci", "Stop");
   expect(missing).toMatchObject({ phase: "Failed", reason: "WorkflowNotFound" });
   expect(missing.message).toBe("there is no WorkflowRun ci in this namespace");
@@ -101,7 +101,7 @@ test.each(["Stop", "Terminate"])(
   },
 );
 
-test("an action that nobody knows is refused, whatever the run does", async () => {
+test("an unknown action is rejected in any state of the run", async () => {
   await world.run("ci", chain);
   expect(await world.ask("ci", "Skip")).toMatchObject({
     phase: "Failed",
@@ -112,7 +112,7 @@ test("an action that nobody knows is refused, whatever the run does", async () =
   expect(message).toBe("this controller does not support the action RESUME; did you mean Resume?");
 });
 
-test("a selector that cannot be read, or matches no gate, changes nothing", async () => {
+test("a selector that is invalid or matches no gate changes nothing", async () => {
   await world.run("ci", chain);
   const before = JSON.stringify(await world.target("ci"));
   expect(await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "nmae=a" } })).toMatchObject({
@@ -136,7 +136,7 @@ test("a run whose templates cannot be read at the moment can be stopped", async 
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
-test("the run says who acted last, and an action of nobody takes the name away", async () => {
+test("the run records the last actor, and an action without an actor clears it", async () => {
   await world.run("ci", chain);
   const creator = "alice@example.com/with a very long name that no label of Kubernetes can hold as it is";
   await world.ask("ci", "Stop", {}, { annotations: { "workflows.kruntimes.io/creator": creator } });

@@ -1,4 +1,7 @@
-/** Many actions, at any moment, with watches that are late, lose events or break: nothing is lost, nothing goes backwards, all ends. */
+/**
+ * Sends many actions at random times while watches lag, lose events or break. Nothing may be lost or move backwards, and every
+ * run must end.
+ */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
@@ -25,7 +28,7 @@ afterEach(() => {
 const ranks: Readonly<Record<string, number>> = { Waiting: 0, Queued: 1, Running: 2, Suspended: 2, Stopping: 3 };
 const rankOf = (phase: string) => (hasEnded(phase as never) ? 4 : (ranks[phase] ?? 0));
 
-/** Every step back that a run, a job of it, or a step was ever seen to take within one attempt. */
+/** Collects every backward transition of a run, job or step within one attempt. */
 function stepsBack(): string[] {
   const found: string[] = [];
   const last = new Map<string, readonly [attempt: number, rank: number, phase: string]>();
@@ -50,7 +53,7 @@ function stepsBack(): string[] {
   return found;
 }
 
-/** Ends child Runs that have not ended, as they were asked to or well; says how many. */
+/** Ends unfinished child Runs, either as requested or successfully. Returns how many it ended. */
 async function end(count: number, random: Random, more: () => Partial<RunStatus> = () => ({})): Promise<number> {
   const { items } = await world.plane.client.of(runs).list({ namespace });
   const open = items.filter(({ status }) => status?.completionTime === undefined);
@@ -64,7 +67,7 @@ async function end(count: number, random: Random, more: () => Partial<RunStatus>
   return chosen.length;
 }
 
-test("200 jobs that end at random under 50 Suspends and Resumes: each is answered, no job is lost, and the run succeeds", async () => {
+test("200 jobs that end at random under 50 Suspends and Resumes succeed, and every action gets a result", async () => {
   const random = seededRandom(2942);
   const back = stepsBack();
   const fan = job(["one"], {
@@ -75,7 +78,7 @@ test("200 jobs that end at random under 50 Suspends and Resumes: each is answere
   await world.finish("ci", "a", "one");
   let suspensions = 0;
   for (let asked = 1; asked <= 50; asked++) {
-    // The last one lets it go on.
+    // The last action resumes the run.
     await world.create("ci", asked < 50 && random.next() < 0.5 ? "Suspend" : "Resume");
     await end(Math.floor(random.next() * 9), random);
     if (random.next() < 0.7) await world.plane.elapse(Math.floor(random.next() * 300));
@@ -118,7 +121,7 @@ const flips: Record<string, JobSpec> = (() => {
 })();
 
 test.each(Array.from({ length: 10 }, (_, index) => index + 1))(
-  "a graph of conditions and retries that is stopped at a random moment (%i) has failed within a minute",
+  "a graph with conditions and retries that is stopped at a random time (%i) fails within a minute",
   async (seed) => {
     const random = seededRandom(seed);
     const back = stepsBack();
@@ -152,7 +155,7 @@ test.each(Array.from({ length: 10 }, (_, index) => index + 1))(
   },
 );
 
-test("a stopped run ends although no watch tells anything any more: caches are filled anew in the end", async () => {
+test("a stopped run ends even if all watches are silent, because the caches eventually relist", async () => {
   await world.run("ci", { a: job(["one"]), b: job(["two"], { needs: ["a"] }) });
   await world.ask("ci", "Stop");
   world.plane.api.faults.onWatchEvent = () => ({ drop: true });
@@ -161,7 +164,7 @@ test("a stopped run ends although no watch tells anything any more: caches are f
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
-test("an action that no watch tells of is applied all the same", async () => {
+test("an action that no watch delivers is still applied", async () => {
   await world.run("ci", { a: job(["one"]) });
   world.plane.api.faults.onWatchEvent = () => ({ drop: true });
   const { metadata } = await world.create("ci", "Suspend");
@@ -170,7 +173,7 @@ test("an action that no watch tells of is applied all the same", async () => {
 });
 
 test.each(Array.from({ length: 5 }, (_, index) => index + 1))(
-  "with watches that are late by up to 5 s nothing goes backwards, and no Run is made twice (%i)",
+  "with watches delayed by up to 5 s, nothing moves backwards and no Run is created twice (%i)",
   async (seed) => {
     const random = seededRandom(13_986 + seed);
     const back = stepsBack();

@@ -13,7 +13,7 @@ const phases = async () =>
     [id, phase, ...steps.map((step) => step.phase)].join(" "),
   );
 
-test("suspended, what runs goes on, and nothing new is started until it is resumed", async () => {
+test("while suspended, running steps continue and nothing new starts until a Resume", async () => {
   await world.run("ci", chain);
   expect(await world.ask("ci", "Suspend")).toMatchObject({
     phase: "Succeeded",
@@ -33,7 +33,7 @@ test("suspended, what runs goes on, and nothing new is started until it is resum
   expect(resumed.conditions).toContainEqual(expect.objectContaining({ type: "Suspended", status: "False" }));
 });
 
-test("no job is started while it is suspended, also when everything that it needs is there", async () => {
+test("no job starts while the run is suspended, even if its dependencies are met", async () => {
   await world.run("ci", { a: job(["one"]), b: job(["two"], { needs: ["a"] }) });
   await world.ask("ci", "Suspend");
   await world.finish("ci", "a", "one");
@@ -42,7 +42,7 @@ test("no job is started while it is suspended, also when everything that it need
   expect(await phases()).toEqual(["a Succeeded Succeeded", "b Running Running"]);
 });
 
-test("a repeat of Suspend succeeds and writes nothing", async () => {
+test("a repeated Suspend succeeds and writes nothing", async () => {
   await world.run("ci", chain);
   await world.ask("ci", "Suspend");
   await world.ask("ci", "Skip", {}, { name: "settles-labels" });
@@ -60,7 +60,7 @@ test("a bare Resume with nothing to resume fails, and so does one with a selecto
   expect(await world.ask("ci", "Resume", broken)).toMatchObject({ reason: "InvalidNodeFieldSelector" });
 });
 
-test("what ends while it is suspended completes after Resume; until then it is shown as suspended", async () => {
+test("a run whose work ends while suspended stays suspended, and completes after Resume", async () => {
   await world.run("ci", { a: job(["one"]) });
   await world.ask("ci", "Suspend");
   await world.finish("ci", "a", "one");
@@ -81,7 +81,7 @@ test("deadlines keep counting while it is suspended and fire on time", async () 
   expect(await world.ask("ci", "Resume")).toMatchObject({ reason: "WorkflowCompleted" });
 });
 
-test("shutdown beats suspension, and the mark stays as it was", async () => {
+test("shutdown overrides suspension, and leaves the suspension flag unchanged", async () => {
   await world.run("ci", chain);
   await world.ask("ci", "Suspend");
   await world.ask("ci", "Stop");
@@ -93,7 +93,7 @@ test("shutdown beats suspension, and the mark stays as it was", async () => {
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped", suspended: true });
 });
 
-test("spec.suspend starts a run suspended, once: after a Resume it means nothing", async () => {
+test("spec.suspend starts a run suspended, and has no effect after a Resume", async () => {
   await world.run("ci", chain, { suspend: true });
   expect(await world.status("ci")).toMatchObject({ phase: "Suspended", suspended: true, observedSpecSuspend: true });
   expect(await phases()).toEqual(["a Waiting", "b Waiting"]);
@@ -101,11 +101,11 @@ test("spec.suspend starts a run suspended, once: after a Resume it means nothing
   expect(await world.status("ci")).toMatchObject({ phase: "Running" });
   await world.plane.elapse(60_000);
   expect(await world.status("ci")).toMatchObject({ phase: "Running" });
-  // To start suspended is not deprecated.
+  // Starting suspended is not deprecated.
   expect(world.said.filter(({ reason }) => reason === "DeprecatedField")).toEqual([]);
 });
 
-test("an action that comes before the first pass finds the run as spec.suspend wants it", async () => {
+test("an action that arrives before the first pass sees the effect of spec.suspend", async () => {
   world.plane.api.faults.onWatchEvent = () => ({ delayMs: 100 });
   await world.run("ci", chain, { suspend: true });
   await world.create("ci", "Resume", {}, { name: "go" });
@@ -114,7 +114,7 @@ test("an action that comes before the first pass finds the run as spec.suspend w
   expect(await world.status("ci")).toMatchObject({ phase: "Running", observedSpecSuspend: true });
 });
 
-test("changes of spec.suspend are obeyed as the deprecated way, with a warning and a count", async () => {
+test("changes to spec.suspend are honored as deprecated, with a warning and a metric", async () => {
   await world.run("ci", chain);
   await world.change("ci", { suspend: true });
   expect(await world.status("ci")).toMatchObject({ phase: "Suspended", observedSpecSuspend: true });
@@ -130,7 +130,7 @@ test("changes of spec.suspend are obeyed as the deprecated way, with a warning a
   expect(world.tally.metrics("k_").at(-1)?.samples).toEqual([{ labels: { field: "spec.suspend" }, value: 2 }]);
 });
 
-test("it is the change of spec.suspend that counts: an action after it is not undone", async () => {
+test("only a change to spec.suspend counts, so a later action is not undone", async () => {
   await world.run("ci", chain);
   await world.change("ci", { suspend: true });
   await world.ask("ci", "Resume");
@@ -143,7 +143,7 @@ test("it is the change of spec.suspend that counts: an action after it is not un
 test.each([
   ["Stop", "Stopped"],
   ["Terminate", "Terminated"],
-] as const)("spec.shutdown: %s does what the action does, and never makes it milder", async (shutdown, reason) => {
+] as const)("spec.shutdown: %s acts like the action, and never lowers its severity", async (shutdown, reason) => {
   await world.run("ci", chain);
   await world.change("ci", { shutdown });
   expect(await world.status("ci")).toMatchObject({
@@ -159,7 +159,7 @@ test.each([
   expect(await world.status("other")).toMatchObject({ shutdown: "Terminate", reason: "Terminated" });
 });
 
-test("a setting makes the deprecated fields mean nothing; to start suspended still works", async () => {
+test("a setting disables the deprecated fields, but starting suspended still works", async () => {
   world.stop();
   world = await new ActionWorld().start({ deprecatedFields: "ignore" });
   await world.run("ci", chain);
@@ -173,7 +173,7 @@ test("a setting makes the deprecated fields mean nothing; to start suspended sti
   expect(world.said.filter(({ reason }) => reason === "DeprecatedField")).toEqual([]);
 });
 
-test("actions of one moment are applied in the order of their age, then of their names", async () => {
+test("simultaneous actions are applied by age and then by name", async () => {
   await world.run("ci", chain);
   world.plane.api.faults.onWatchEvent = () => ({ delayMs: 100 });
   for (const [name, action] of [
@@ -183,7 +183,7 @@ test("actions of one moment are applied in the order of their age, then of their
     await world.create("ci", action, {}, { name });
   }
   await world.plane.elapse(1000);
-  // Of one second: by name, so Suspend comes first.
+  // Within the same second they are ordered by name, so Suspend comes first.
   expect((await world.action("b-resume")).status).toMatchObject({ phase: "Succeeded" });
   expect(await world.status("ci")).toMatchObject({ phase: "Running" });
 });

@@ -1,4 +1,4 @@
-/** Actions on runs that are jobs of one another: a job with `uses` is a WorkflowRun of its own. */
+/** Tests actions on nested runs. A job with `uses` is a separate WorkflowRun. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -13,7 +13,7 @@ afterEach(() => world.stop());
 
 const gate: JobSpec = { "runs-on": "bash", steps: [{ name: "approve", suspend: {} }] };
 
-/** A run `outer` whose job `call` uses `middle`, whose job `call` uses `inner`, whose jobs are these. */
+/** Creates a run `outer` whose job `call` uses `middle`, whose job `call` uses `inner`, which has the given jobs. */
 async function nested(inner: Record<string, JobSpec>): Promise<{ middle: string; inner: string }> {
   await template("inner", inner);
   await template("middle", { call: { uses: "inner" } });
@@ -25,7 +25,7 @@ async function nested(inner: Record<string, JobSpec>): Promise<{ middle: string;
 const template = (name: string, jobs: Record<string, JobSpec>) =>
   world.plane.create(workflows, { metadata: { name, namespace }, spec: { jobs } });
 
-/** The run of the job `call`, once it has begun. */
+/** Returns the run of the job `call` after it has started. */
 async function calledBy(name: string): Promise<string> {
   let found: WorkflowRun | undefined;
   await world.plane.until(async () => {
@@ -38,7 +38,7 @@ async function calledBy(name: string): Promise<string> {
 
 const steps = async (name: string, id = "a") => (await world.status(name)).jobs?.[id]?.steps?.map(({ phase }) => phase);
 
-test("nothing begins anywhere below a run that is suspended, and all of it goes on when that is resumed", async () => {
+test("nothing starts in the descendants of a suspended run, and all continue when it is resumed", async () => {
   const { inner } = await nested({ a: job(["one", "two"]), b: job(["three"]), c: job(["four"], { needs: ["b"] }) });
   await world.ask("outer", "Suspend");
   await world.finish(inner, "a", "one");
@@ -51,7 +51,7 @@ test("nothing begins anywhere below a run that is suspended, and all of it goes 
   expect((await world.status(inner)).jobs?.c?.phase).toBe("Running");
 });
 
-test("a gate below does not begin to wait while a run above is suspended", async () => {
+test("a gate does not start waiting while an ancestor run is suspended", async () => {
   const { inner } = await nested({ a: job(["one"]), deploy: { ...gate, needs: ["a"] } });
   await world.ask("outer", "Suspend");
   await world.finish(inner, "a", "one");
@@ -60,7 +60,7 @@ test("a gate below does not begin to wait while a run above is suspended", async
   expect((await world.status(inner)).jobs?.deploy?.phase).toBe("Suspended");
 });
 
-test("what was suspended by itself is not resumed by a Resume above", async () => {
+test("a separately suspended run is not resumed by a Resume of its ancestor", async () => {
   const { middle, inner } = await nested({ a: job(["one", "two"]) });
   await world.ask(middle, "Suspend");
   await world.ask("outer", "Suspend");
@@ -72,7 +72,7 @@ test("what was suspended by itself is not resumed by a Resume above", async () =
   expect(await steps(inner)).toEqual(["Succeeded", "Running"]);
 });
 
-test("a Resume where a run above is suspended says what it waits for", async () => {
+test("a Resume under a suspended ancestor reports what the run is waiting for", async () => {
   const { middle, inner } = await nested({ a: job(["one", "two"]) });
   await world.ask(inner, "Suspend");
   await world.ask("outer", "Suspend");
@@ -91,7 +91,7 @@ test("a Resume where a run above is suspended says what it waits for", async () 
   }
 });
 
-test("a bare Resume opens gates of its own run only, and names the runs below that have some", async () => {
+test("a bare Resume opens only its own run's gates, and names the descendants that have gates", async () => {
   const { middle, inner } = await nested({ deploy: gate });
   const answer = await world.ask("outer", "Resume");
   expect(answer).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
@@ -107,7 +107,7 @@ test("a bare Resume opens gates of its own run only, and names the runs below th
   expect((await world.status("outer")).jobs?.call?.phase).toBe("Succeeded");
 });
 
-test("of many runs below that wait a few are named", async () => {
+test("only a few of many waiting descendants are named", async () => {
   await template("gated", { deploy: gate });
   await world.run("wide", { call: { uses: "gated", strategy: { matrix: { n: [1, 2, 3, 4, 5, 6, 7] } } } });
   await world.plane.elapse(5000);
@@ -117,7 +117,7 @@ test("of many runs below that wait a few are named", async () => {
   );
 });
 
-test("a run that ends is not said to wait for one above", async () => {
+test("a run that is ending is not reported as waiting for an ancestor", async () => {
   const { inner } = await nested({ a: job(["one"]) });
   await world.ask("outer", "Suspend");
   await world.ask(inner, "Suspend");
@@ -130,7 +130,7 @@ test("a run that ends is not said to wait for one above", async () => {
   expect(message).toBe(`WorkflowRun ${inner} is not suspended and has no waiting gate; it is Stopping`);
 });
 
-test("a gate below can be opened while a run above is suspended, and what is behind it waits", async () => {
+test("a gate can be opened while an ancestor is suspended, but the steps after it wait", async () => {
   const behind: JobSpec = { ...gate, steps: [...(gate.steps ?? []), { name: "go", run: "true" }] };
   const { inner } = await nested({ a: behind });
   await world.ask("outer", "Suspend");
@@ -140,7 +140,7 @@ test("a gate below can be opened while a run above is suspended, and what is beh
   expect(await steps(inner)).toEqual(["Succeeded", "Running"]);
 });
 
-test("a clean-up that uses a Workflow runs although the run was suspended when it was stopped", async () => {
+test("a cleanup job that uses a Workflow runs even if the run was suspended when it was stopped", async () => {
   await template("clean", { x: job(["sweep"]) });
   await world.run("outer", { a: job(["one"]), call: { uses: "clean", needs: ["a"], if: "always()" } });
   await world.ask("outer", "Suspend");
@@ -153,7 +153,7 @@ test("a clean-up that uses a Workflow runs although the run was suspended when i
   expect((await world.status("outer")).jobs?.call?.phase).toBe("Succeeded");
 });
 
-test("a run that is stopped cleans up and ends although a run above is suspended", async () => {
+test("a stopped run cleans up and ends even if an ancestor is suspended", async () => {
   const { inner } = await nested({ a: job(["one"]), x: job(["sweep"], { needs: ["a"], if: "always()" }) });
   await world.ask("outer", "Suspend");
   await world.ask(inner, "Stop");
@@ -162,7 +162,7 @@ test("a run that is stopped cleans up and ends although a run above is suspended
   expect(await world.status(inner)).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
-test.each(["Stop", "Terminate"])("%s of a run that is suspended ends all that is below it", async (action) => {
+test.each(["Stop", "Terminate"])("%s of a suspended run ends all of its descendants", async (action) => {
   const { middle, inner } = await nested({ a: job(["one"]), b: job(["two"], { needs: ["a"] }) });
   await world.ask("outer", "Suspend");
   await world.ask("outer", action);
@@ -176,7 +176,7 @@ test.each(["Stop", "Terminate"])("%s of a run that is suspended ends all that is
   }
 });
 
-test.each(["Stop", "Terminate"])("what a suspension above has held back does not begin with a %s", async (action) => {
+test.each(["Stop", "Terminate"])("work that a suspended ancestor held back does not start on a %s", async (action) => {
   const { inner } = await nested({ a: job(["one", "two"]), b: job(["three"]), c: job(["four"], { needs: ["b"] }) });
   await world.ask("outer", "Suspend");
   await world.finish(inner, "a", "one");

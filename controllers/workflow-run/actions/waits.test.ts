@@ -1,4 +1,7 @@
-/** Actions on runs whose jobs wait: for a place, for each other, for a template, for rights that the controller lacks. */
+/**
+ * Tests actions on runs whose jobs are waiting for capacity, for each other, for a template, or for permissions that the
+ * controller lacks.
+ */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { timestamp } from "#api/time.ts";
@@ -14,20 +17,23 @@ const phases = async () =>
   Object.entries((await world.status("ci")).jobs ?? {}).map(([id, { phase }]) => `${id} ${phase}`);
 const allRuns = async () => (await world.plane.client.of(runs).list({ namespace })).items;
 
-test.each(["Stop", "Terminate"])("%s ends a run whose Run waits for a place, by asking that to end", async (action) => {
-  await world.run("ci", { a: job(["one"]), b: job(["two"], { needs: ["a"] }) });
-  expect((await world.child("ci", "a", "one"))?.status?.phase ?? "Pending").toBe("Pending");
-  await world.ask("ci", action);
-  const child = await world.child("ci", "a", "one");
-  expect(child?.spec.termination).toMatchObject({ mode: "Immediate" });
-  // The scheduler takes it from the queue: see its own tests.
-  const status = { phase: "Cancelled" as const, completionTime: timestamp(world.plane.clock.now()) };
-  if (child !== undefined) await world.plane.client.of(runs).update({ ...child, status }, "status");
-  await world.plane.settle();
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed" });
-});
+test.each(["Stop", "Terminate"])(
+  "%s ends a run whose Run is waiting for capacity, by asking that Run to terminate",
+  async (action) => {
+    await world.run("ci", { a: job(["one"]), b: job(["two"], { needs: ["a"] }) });
+    expect((await world.child("ci", "a", "one"))?.status?.phase ?? "Pending").toBe("Pending");
+    await world.ask("ci", action);
+    const child = await world.child("ci", "a", "one");
+    expect(child?.spec.termination).toMatchObject({ mode: "Immediate" });
+    // The scheduler removes it from the queue, which the scheduler's tests cover.
+    const status = { phase: "Cancelled" as const, completionTime: timestamp(world.plane.clock.now()) };
+    if (child !== undefined) await world.plane.client.of(runs).update({ ...child, status }, "status");
+    await world.plane.settle();
+    expect(await world.status("ci")).toMatchObject({ phase: "Failed" });
+  },
+);
 
-test("jobs that wait for a place under parallelism: Suspend starts none when one is free, Terminate skips them at once", async () => {
+test("jobs queued by parallelism do not start after Suspend, and are skipped at once by Terminate", async () => {
   const jobs = { a: job(["one"]), b: job(["one"]), c: job(["one"]) };
   await world.run("ci", jobs, { parallelism: 1 });
   expect(await phases()).toEqual(["a Running", "b Queued", "c Queued"]);
@@ -42,7 +48,7 @@ test("jobs that wait for a place under parallelism: Suspend starts none when one
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated" });
 });
 
-test("under parallelism a write that fails when a job ends loses no place: the next job begins, and nothing is left over", async () => {
+test("under parallelism, a failed write at the end of a job leaks no slot, and the next job starts", async () => {
   await world.run("ci", { a: job(["one"]), b: job(["one"]) }, { parallelism: 1 });
   let failures = 3;
   world.plane.api.faults.onRequest = ({ verb, resource, subresource }) =>
@@ -58,7 +64,7 @@ test("under parallelism a write that fails when a job ends loses no place: the n
   expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
 });
 
-test("a clean-up of jobs that need each other runs to its end when the run is stopped", async () => {
+test("cleanup jobs that need each other run to completion when the run is stopped", async () => {
   const always = { if: "always()" };
   await world.run("ci", {
     a: job(["one"]),
@@ -73,7 +79,7 @@ test("a clean-up of jobs that need each other runs to its end when the run is st
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
-test("a clean-up sees how the others ended", async () => {
+test("a cleanup job sees how the other jobs ended", async () => {
   await world.run("ci", {
     a: job(["one"]),
     x: {
@@ -103,11 +109,11 @@ test("a matrix of width one that fails fast ends with its first failure", async 
   expect(await phases()).toEqual(["m Failed", "z Skipped", "m.0 Failed", "m.1 Skipped", "m.2 Skipped"]);
 });
 
-test("a matrix of width one whose instances may try again ends when one has failed for good: nothing of it is left at work", async () => {
+test("a matrix of width one with retries ends when an instance finally fails, leaving nothing running", async () => {
   const retry = { attempts: 2, backoff: "1s" };
   await world.run("ci", { m: job(["one"], { strategy: failsFast, retry }), z: job(["one"], { needs: ["m"] }) });
   await world.finish("ci", "m.0", "one", "Failed");
-  // While it backs off, its place is the next one's.
+  // While it backs off, the next instance gets its slot.
   expect(await phases()).toEqual(["m Running", "z Waiting", "m.0 Queued", "m.1 Running", "m.2 Queued"]);
   await world.plane.elapse(60_000);
   await world.finish("ci", "m.1", "one", "Failed");
@@ -118,7 +124,7 @@ test("a matrix of width one whose instances may try again ends when one has fail
   expect(await phases()).toEqual(["m Failed", "z Skipped", "m.0 Failed", "m.1 Skipped", "m.2 Succeeded"]);
 });
 
-test("an attempt whose time comes while the run is suspended begins with the Resume, and costs nothing until then", async () => {
+test("an attempt that becomes due while suspended starts on Resume, and costs nothing until then", async () => {
   await world.run("ci", { a: job(["one"], { retry: { attempts: 2, backoff: "1s" } }) });
   await world.ask("ci", "Suspend");
   await world.finish("ci", "a", "one", "Failed");
@@ -134,7 +140,7 @@ test("an attempt whose time comes while the run is suspended begins with the Res
   expect(await phases()).toEqual(["a Running"]);
 });
 
-test("instances at work are ended when one fails and there is no other attempt; the run ends with them", async () => {
+test("running instances are cancelled when one fails its last attempt, and the run ends with them", async () => {
   const strategy = { matrix: { n: [1, 2] }, "fail-fast": true };
   await world.run("ci", { m: job(["one"], { strategy }) });
   await world.finish("ci", "m.0", "one", "Failed");
@@ -143,7 +149,7 @@ test("instances at work are ended when one fails and there is no other attempt; 
   expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "JobFailed" });
 });
 
-test("spec.suspend is honoured once: a Resume before the start stands, however long the start takes", async () => {
+test("spec.suspend applies once, so a Resume before the start holds however long the start takes", async () => {
   world.plane.api.faults.onRequest = ({ resource }) =>
     resource.startsWith("controllerrevisions") ? { kind: "internal" } : undefined;
   await world.plane.create(workflows, { metadata: { name: "w", namespace }, spec: { jobs: { a: job(["one"]) } } });
@@ -160,7 +166,7 @@ test("spec.suspend is honoured once: a Resume before the start stands, however l
   expect((await world.status("ci")).suspended).toBeUndefined();
 });
 
-test("a run that is suspended before it began begins suspended", async () => {
+test("a run that is suspended before it starts, starts suspended", async () => {
   world.plane.api.faults.onRequest = ({ resource }) =>
     resource.startsWith("controllerrevisions") ? { kind: "internal" } : undefined;
   await world.plane.create(workflows, { metadata: { name: "w", namespace }, spec: { jobs: { a: job(["one"]) } } });
@@ -172,7 +178,7 @@ test("a run that is suspended before it began begins suspended", async () => {
   expect(await phases()).toEqual(["a Waiting"]);
 });
 
-test("a controller that may not ask what runs to end says so; the run ends only when that is over", async () => {
+test("a controller without permission to terminate Runs reports that, and the run waits for them", async () => {
   await world.run("ci", { a: job(["one"]) });
   world.plane.api.faults.onRequest = ({ verb, resource }) =>
     verb === "patch" && resource.startsWith("runs.") ? { kind: "forbidden" } : undefined;
@@ -208,7 +214,7 @@ const ends: Record<string, () => Promise<unknown>> = {
   },
 };
 
-test.each(Object.entries(ends))("no workspace stays for ever: it has its TTL %s", async (_, end) => {
+test.each(Object.entries(ends))("no workspace is kept forever: it gets its TTL %s", async (_, end) => {
   await world.run("ci", { a: job(["one"]) }, { timeout: "60s" });
   const ttl = async () => {
     const { items } = await world.plane.client.of(persistentWorkspaces).list({ namespace });

@@ -6,7 +6,7 @@ import { lackOf } from "#sdk/workflows/tree-model.ts";
 import { job, WorkflowStage } from "#test/model/arrangements/workflow-stage.ts";
 
 const namespace = "default";
-/** Takes so long, and needs no Pod. */
+/** A job that takes the given time and needs no Pod. */
 const waits = (duration: string, more: JobSpec = {}) => job([{ suspend: { duration } }], more);
 
 async function world(ci: WorkflowSpec, more: Record<string, WorkflowSpec> = {}) {
@@ -24,7 +24,7 @@ async function world(ci: WorkflowSpec, more: Record<string, WorkflowSpec> = {}) 
     async inTurn(...names: string[]) {
       for (const name of names) await create(name).then(() => plane.elapse(1000));
     },
-    /** How all runs end, and how many jobs were at work at once until then. */
+    /** Returns how all runs end, and how many jobs ran concurrently until then. */
     async ends() {
       let most = 0;
       await plane.until(async () => {
@@ -49,7 +49,7 @@ const levels = [
   ],
 ] as const;
 
-test.each(levels)("of a group one %s is in progress, and the latest waits", async (_, reason, spec) => {
+test.each(levels)("one %s per group is in progress, and the latest waits", async (_, reason, spec) => {
   const { inTurn, ends, all } = await world(spec("g"));
   await inTurn("a", "b", "c");
   expect((await all()).map((run) => lackOf(run)?.message)).toEqual([
@@ -60,21 +60,21 @@ test.each(levels)("of a group one %s is in progress, and the latest waits", asyn
   expect(await ends()).toEqual([1, "Succeeded", reason, "Succeeded"]);
 });
 
-test.each(levels)("cancel-in-progress ends the %s before", async (_, reason, spec) => {
+test.each(levels)("cancel-in-progress ends the previous %s", async (_, reason, spec) => {
   const { inTurn, ends, all } = await world(spec({ group: "g", "cancel-in-progress": "${{ run.name == 'b' }}" }));
   await inTurn("a", "b", "c");
   expect(await ends()).toEqual([1, reason, "Succeeded", "Succeeded"]);
   expect((await all())[0]?.status?.message).toContain("WorkflowRun b in concurrency group");
 });
 
-test("runs that come at the same moment take turns by group, whatever its letter case", async () => {
+test("simultaneous runs take turns by group, ignoring case", async () => {
   const { create, ends } = await world({ inputs: { g: {} }, concurrency: "${{ inputs.g }}", jobs: { a: waits("1m") } });
   await Promise.all([..."xXxXyYyYxy"].map((g, n) => create(`n${n}`, { g })));
   const [most, ...all] = await ends();
   expect([most, all.filter((end) => end === "Succeeded").length]).toEqual([2, 4]);
 });
 
-test("the next run waits until the one before has cleaned up; one that never began has nothing to clean up", async () => {
+test("the next run waits for the previous run's cleanup, unless that run never started", async () => {
   const jobs = { a: waits("1m"), b: waits("10s", { needs: "a", if: "always()" }) };
   const { inTurn, ends, all } = await world({ concurrency: { group: "g", "cancel-in-progress": true }, jobs });
   await inTurn("a", "b", "c");
@@ -82,7 +82,7 @@ test("the next run waits until the one before has cleaned up; one that never beg
   expect((await all()).map(({ status }) => status?.jobs?.b?.phase)).toEqual(["Succeeded", "Skipped", "Succeeded"]);
 });
 
-test("a run that is retried asks for its turn again", async () => {
+test("a retried run queues for its turn again", async () => {
   const { inTurn, ends, plane } = await world({ concurrency: "g", jobs: { a: waits("1m") } });
   await inTurn("a", "b", "c");
   await plane.create(workflowActions, {
@@ -104,7 +104,7 @@ test.each([
   [waits("1m", { concurrency: "g" }), "use a different group"],
   [{ uses: "inner" }, "use a different group"],
   [waits("1m", { concurrency: "${{ '' }}" }), "ExpressionFailed"],
-])("what would never get its turn fails: %j", async (a, why) => {
+])("a member that would never get its turn fails: %j", async (a, why) => {
   const { inTurn, all } = await world(
     { concurrency: "g", jobs: { a } },
     { inner: { concurrency: "g", jobs: { a: waits("1m") } } },

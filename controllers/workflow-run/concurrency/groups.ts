@@ -1,4 +1,4 @@
-/** Whose turn it is in each concurrency group, across WorkflowRuns. */
+/** Determines whose turn it is in each concurrency group, across WorkflowRuns. */
 import { jsonEqual } from "#api/json.ts";
 import type { ConcurrencyStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
@@ -18,7 +18,7 @@ export type Turns = ReadonlyMap<string | undefined, ConcurrencyEvent | undefined
 const idOf = ({ run, job, joinTime }: Member) => `${run.metadata.uid}/${job}/${joinTime}`;
 const nameOf = ({ run, job }: Member) => `${job === undefined ? "" : `job ${job} of `}WorkflowRun ${run.metadata.name}`;
 
-/** Runs count from their creation: a controller that was away meets them in any order. */
+/** Runs are ordered by creation time, because a restarted controller may observe them in any order. */
 const secondOf = ({ run, job, joinTime }: Member) =>
   Math.floor(
     (parseTime(job === undefined && run.status?.attempt === 1 ? run.metadata.creationTimestamp : joinTime) ?? 0) / 1000,
@@ -33,7 +33,7 @@ export function createGroups(
 ): (run: WorkflowRun) => Turns {
   const cache = informers.workflowRuns;
   const family = familyOf(informers);
-  /** Who was told to proceed, by group: while that is being written, passes over other runs go on. */
+  /** The member that was allowed to proceed, by group. Passes over other runs continue while that is being written. */
   const promised = new Map<string, string>();
 
   cache.onChange((old, next) => {
@@ -45,7 +45,7 @@ export function createGroups(
     }
   });
 
-  /** Whether a job or run that it is a part of is in the same group: each would wait for the other. */
+  /** Whether an enclosing job or run is in the same group, in which case each would wait for the other. */
   function isDeadlocked({ run, job, group }: Member): boolean {
     const has = ({ status }: WorkflowRun, id?: string) =>
       status?.concurrency?.some((one) => one.group === group && one.job === id);

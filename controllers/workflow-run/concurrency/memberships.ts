@@ -9,7 +9,7 @@ import type { ConcurrencyPlan } from "#workflows/plan.ts";
 import { holds } from "../conditions.ts";
 import type { Turns } from "./groups.ts";
 
-/** Characters of the name of a group. */
+/** The maximum length of a group's name. */
 const maxGroup = boundOf(ConcurrencyStatus.properties.group);
 
 /**
@@ -34,7 +34,7 @@ export class GroupMemberships {
     return this.#all.get(job);
   }
 
-  /** Asks for a turn, unless that was done. Without a name of the group there will be none. */
+  /** Requests a turn, unless one was already requested. A member whose group has no name gets no turn. */
   join(job: string | undefined, plan: ConcurrencyPlan, values: ContextValues, now: number): void {
     if (this.#all.has(job)) return;
     const base = { ...(job !== undefined && { job }), joinTime: timestamp(now) };
@@ -49,7 +49,7 @@ export class GroupMemberships {
     this.#all.set(job, { ...base, phase: "Pending", group, ...(cancelInProgress && { cancelInProgress }) });
   }
 
-  /** Without those of jobs that have ended. */
+  /** Returns the memberships, except those of finished jobs. */
   left(jobs: Readonly<Record<string, JobStatus>>): ConcurrencyStatus[] {
     return [...this.#all.values()].filter(({ job }) => job === undefined || !hasEnded(jobs[job]?.phase));
   }
@@ -59,6 +59,6 @@ export class GroupMemberships {
 export const hasTurn = (membership: ConcurrencyStatus | undefined): boolean =>
   membership?.phase === "InProgress" || membership?.phase === "Cancelling";
 
-/** Why it has to end; undefined while it need not. */
+/** Returns why the member has to end, or undefined if it does not. */
 export const whySuperseded = (membership: ConcurrencyStatus | undefined): string | undefined =>
   membership?.phase === "Cancelled" || membership?.phase === "Cancelling" ? (membership.message ?? "") : undefined;

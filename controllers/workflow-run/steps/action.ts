@@ -18,7 +18,7 @@ import {
 import { actionStepList, type StepListContext } from "./context.ts";
 import { actionDeadline, observeAction } from "./observe-action.ts";
 
-/** The steps of an Action: a chain in a chain. */
+/** Advances the steps of an Action, which form a nested chain. */
 export const actionMover: StepMover<ActionWork> = { advance: advanceAction, deadline: actionDeadline };
 
 function advanceAction(
@@ -64,7 +64,7 @@ function advanceAction(
   return { status: settled.changed ? stepActionStatus(settled.snapshot) : old, effects, artifacts };
 }
 
-/** What becomes of the steps of an Action. One that ran out of its own time ends as a whole. */
+/** Determines which steps of an Action may run. An Action that exceeded its own timeout ends entirely. */
 function innerCourse(own: Course, { phase, reason }: StepStatus): Course {
   return phase === "Stopping" && (own === "continues" || reason === "Timeout") ? "ends" : own;
 }

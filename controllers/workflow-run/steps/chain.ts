@@ -12,28 +12,28 @@ import { asks, holds, notMet, progressOfSteps } from "../conditions.ts";
 import type { JobContext } from "../job-context.ts";
 import { outerValues, ownValues, type StepListContext } from "./context.ts";
 
-/** An effect of a step; `parent` is the step that uses the Action whose step it is. */
+/** An effect of a step. For a step of an Action, `parent` is the step that uses the Action. */
 export type PlacedEffect = StepEffect & { readonly parent?: string };
 
 export interface AdvancedSteps {
-  /** Undefined when no step has moved. */
+  /** Undefined if no step has changed. */
   readonly steps: StepStatus[] | undefined;
-  /** Of the child Runs that succeeded in this pass, in the order of the steps. */
+  /** The artifacts of the child Runs that succeeded in this pass, in step order. */
   readonly artifacts: readonly ArtifactRef[];
   readonly effects: readonly PlacedEffect[];
 }
 
-/** A chain of steps, and what its decisions look at. */
+/** A chain of steps, and the inputs for its decisions. */
 export interface Chain {
   readonly context: JobContext;
   readonly job: JobStatus;
-  /** The steps as the API server has them. */
+  /** The steps as stored in the API server. */
   readonly stored: readonly StepStatus[] | undefined;
   readonly course: Course;
-  /** It has to end, and learns so in this pass as soon as the results of its steps are in. */
+  /** The chain has to end, and will be notified in this pass after its steps' results are known. */
   readonly isAboutToEnd: boolean;
   readonly budget: Budget;
-  /** Moves the steps that a step consists of. */
+  /** Advances the nested steps of a step. */
   readonly advance: (chain: Chain, begin: StepListContext) => AdvancedSteps;
 }
 
@@ -43,20 +43,20 @@ export interface AdvancedStep {
   readonly artifacts: readonly ArtifactRef[];
 }
 
-/** How steps of one kind move. */
+/** Advances steps of one kind. */
 export interface StepMover<Work> {
-  /** One pass over a step that has not ended, by its own machine. */
+  /** Runs one pass over an unfinished step, using its statechart. */
   advance(
     chain: Chain,
     stepList: StepListContext,
     plan: StepPlan & { readonly work: Work },
     old: StepStatus,
   ): AdvancedStep;
-  /** When something is due by the clock, in milliseconds since the epoch. */
+  /** Returns the step's next deadline, in milliseconds since the epoch. */
   deadline(plan: StepPlan, step: StepStatus): number | undefined;
 }
 
-/** The job, with a step of it as this pass has left it. */
+/** Returns the job with one step updated by this pass. */
 export function jobWith({ job }: Chain, stepList: StepListContext, step?: StepStatus): JobStatus {
   if (stepList.parent !== undefined) return job;
   const steps = stepList.steps.map((each) => (each.name === step?.name ? step : each));
@@ -67,7 +67,7 @@ export function jobWith({ job }: Chain, stepList: StepListContext, step?: StepSt
 export function hasTurn(chain: Chain, stepList: StepListContext, plan: StepPlan): boolean {
   const { context, job, course, isAboutToEnd } = chain;
   if ((job.phase !== "Running" && job.phase !== "Stopping") || course === "ends" || context.isSuspended) return false;
-  // What would not run anyway is skipped, so that a job which is through keeps its own result.
+  // A step that would not run anyway is skipped, so that a job that is effectively done keeps its own result.
   return !isAboutToEnd || refusal(chain, stepList, plan) !== undefined;
 }
 
@@ -82,13 +82,13 @@ export type Refusal =
   | { type: "SKIP"; reason: SkipReason; message: string; now: number }
   | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number };
 
-/** That a step cannot start now, by its `continue-on-error` without harm for the job. */
+/** Fails a step that cannot start. With `continue-on-error`, this does not fail the job. */
 export function cannotStart(
   stepList: StepListContext,
   plan: StepPlan,
   why: { readonly reason: CannotStartReason; readonly message: string; readonly now: number },
 ): Refusal & { readonly type: "CANNOT_START" } {
-  // Its own variables may be what has no value.
+  // The step's own variables may be what failed to evaluate.
   const values = () => {
     const own = ownValues(stepList, plan);
     return own.ok ? own : outerValues(stepList);
@@ -107,7 +107,7 @@ export function refusal(
 ): Refusal | undefined {
   const { now } = context;
   const isEnding = course === "cleans up";
-  // Nobody is asked for leave in a job that must end.
+  // A job that must end never asks for approval.
   if (isEnding && (plan.if?.asksStatus !== true || stepKind(plan.work).node === "Gate")) {
     const reason = skipReasons.find((each) => each === job.reason) ?? "StepFailed";
     return { type: "SKIP", reason, message: clip(job.message ?? "", shortMessage), now };

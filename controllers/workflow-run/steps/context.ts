@@ -13,21 +13,24 @@ export type Values =
   | { readonly ok: true; readonly values: ContextValues }
   | { readonly ok: false; readonly message: string };
 
-/** Where steps stand: in a job, or in the Action that a step of a job uses. What few passes ask for is computed when it is asked for. */
+/**
+ * The context of a list of steps, which is a job or an Action that one of its steps uses. Rarely needed values are computed
+ * lazily.
+ */
 export interface StepListContext {
   readonly plans: readonly StepPlan[];
   readonly steps: readonly StepStatus[];
   /** The step that uses the Action. */
   readonly parent?: StepPlan;
-  /** What all expressions there can see, without `env` and `steps`. */
+  /** Returns the values that all expressions in the list can use, except `env` and `steps`. */
   values(): Values;
-  /** The context `env`. */
+  /** Returns the `env` context. */
   env(): EnvResult;
-  /** Variables that scripts get beside those: of the job around an Action. */
+  /** Returns the additional variables that an Action's scripts inherit from the enclosing job. */
   inherited(): EnvResult;
 }
 
-/** The steps of a job. */
+/** Returns the context for the steps of a job. */
 export function jobStepList(context: JobContext, job: JobStatus): StepListContext {
   return {
     plans: stepsOf(context.job),
@@ -59,13 +62,15 @@ function jobValues({ job, instance }: JobContext, status: JobStatus) {
   return { id: instance?.job ?? job.id, status: resultSoFar(status), attempt: status.attempt ?? 1 };
 }
 
-/** What the job would come to if it ended now. */
+/** Returns the result that the job would have if it ended now. */
 function resultSoFar({ phase, reason, steps = [] }: JobStatus): Result {
   if (phase === "Stopping") return isCancelReason(reason) ? "cancelled" : "failure";
   return steps.some(isBad) ? "failure" : "success";
 }
 
-/** The steps of the Action that a step uses. It sees what `with` hands over, and nothing else of the job. */
+/**
+ * Returns the context for the steps of an Action. The Action sees only what `with` passes to it, and nothing else from the job.
+ */
 export function actionStepList(
   outer: StepListContext,
   parent: StepPlan,
@@ -109,13 +114,13 @@ export function stepEnv(stepList: StepListContext, step: StepPlan): EnvResult {
   return values.ok ? evaluateEnv(step.env, values.values, outer.env) : values;
 }
 
-/** What the `if` of a step can see: the variables around it, and not its own. */
+/** Returns the values that a step's `if` can use. They include the enclosing variables, but not the step's own. */
 export function outerValues(stepList: StepListContext): Values {
   const env = stepList.env();
   return env.ok ? stepValues(stepList, env.env) : env;
 }
 
-/** What `run`, `with` and everything else of a step can see. */
+/** Returns the values that a step's `run`, `with` and other fields can use. */
 export function ownValues(stepList: StepListContext, step: StepPlan): Values {
   const env = stepEnv(stepList, step);
   return env.ok ? stepValues(stepList, env.env) : env;

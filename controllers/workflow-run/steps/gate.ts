@@ -6,7 +6,7 @@ import { type AdvancedStep, type Chain, hasTurn, refusal, type StepMover } from 
 import type { StepListContext } from "./context.ts";
 import { gateDeadline, observeGate, observeGateTurn } from "./observe-gate.ts";
 
-/** A gate: it waits for a Resume, or for its time. */
+/** Advances a gate, which waits for a Resume or for its duration to pass. */
 export const gateMover: StepMover<GateWork> = { advance: advanceGate, deadline: (_, step) => gateDeadline(step) };
 
 function advanceGate(

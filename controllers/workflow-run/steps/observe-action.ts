@@ -11,18 +11,18 @@ import { type JobContext, whyGone, workspaceOf } from "../job-context.ts";
 import { hasStopped, leftBehind, observeSum } from "../work/observe-chain.ts";
 import { ownValues, type StepListContext } from "./context.ts";
 
-/** A step that uses an Action, and what its decisions look at. */
+/** A step that uses an Action, and the inputs for its decisions. */
 export interface ActionContext {
   readonly context: JobContext;
   readonly job: JobStatus;
-  /** Where the step stands, and where the steps of the Action do. */
+  /** The contexts of the step itself and of the Action's steps. */
   readonly stepList: StepListContext;
   readonly inner: StepListContext;
   readonly plan: StepPlan;
   readonly work: ActionWork;
-  /** Whether the step is to end. */
+  /** Whether the step must end. */
   readonly isEnding: boolean;
-  /** What becomes of the steps of the Action. */
+  /** Which of the Action's steps may run. */
   readonly course: Course;
   readonly budget: Budget;
 }
@@ -44,7 +44,7 @@ export function observeAction(input: ActionContext, step: StepStatus): StepActio
     const message = `the step took longer than ${formatDuration(plan.timeoutMs ?? 0)}`;
     return { type: "TIME_OUT", message, ...(steps.some(isActive) ? { ...continued(), now } : leftBehind(end)) };
   }
-  // Files that nobody has used are the job's business: it takes a new workspace.
+  // If no step has used the files, the job handles the loss by taking a new workspace.
   const isMissed = mustStartAnother(steps) && !noStepEnded(input.job.steps ?? []);
   const gone = isMissed ? whyGone(workspaceOf(context, input.job)) : undefined;
   return gone === undefined
@@ -62,6 +62,6 @@ export function actionDeadline(plan: StepPlan, step: StepStatus): number | undef
   return plan.timeoutMs === undefined || start === undefined ? undefined : start + plan.timeoutMs;
 }
 
-/** Whether its failure is none for the job. */
+/** Whether the job tolerates this step's failure. */
 const passesOver = ({ stepList, plan }: ActionContext): boolean =>
   holds(plan.continueOnError, () => ownValues(stepList, plan));

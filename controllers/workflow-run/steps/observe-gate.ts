@@ -6,7 +6,7 @@ import { gateOutputs } from "#workflows/gate-outputs.ts";
 import type { GateWork, StepPlan } from "#workflows/plan.ts";
 import { ownValues, type StepListContext } from "./context.ts";
 
-/** What is due for a gate whose turn it is. */
+/** Returns the next event for a gate whose turn it is. */
 export function observeGateTurn(stepList: StepListContext, plan: StepPlan, work: GateWork, now: number): StepGateEvent {
   const deadline = work.durationMs === undefined ? {} : { deadline: timestamp(now + work.durationMs) };
   if (work.message === undefined) return { type: "START", ...deadline, now };
@@ -18,7 +18,7 @@ export function observeGateTurn(stepList: StepListContext, plan: StepPlan, work:
   return { type: "START", ...deadline, message: message.value, now };
 }
 
-/** What is due for a gate that waits: at its deadline it opens with its defaults. */
+/** Returns the next event for a waiting gate. At its deadline, the gate opens with its defaults. */
 export function observeGate(
   name: string,
   step: StepStatus,

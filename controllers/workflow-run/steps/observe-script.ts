@@ -15,47 +15,47 @@ import { firstSeen, observeAbsence, sightingDelayMs } from "../work/observe-chil
 import { cannotStart } from "./chain.ts";
 import { ownValues, type StepListContext } from "./context.ts";
 
-/** One step that is a script, and what its decisions look at. */
+/** A script step, and the inputs for its decisions. */
 export interface StepContext {
   readonly context: JobContext;
-  /** The job as this pass has left it. */
+  /** The job, with the changes from this pass. */
   readonly job: JobStatus;
   readonly stepList: StepListContext;
   readonly plan: StepPlan;
-  /** The step as the API server has it; only what it names can be missing there. */
+  /** The step as stored in the API server. Only a Run that the stored step names can be missing. */
   readonly stored: Pick<StepStatus, "runName"> | undefined;
-  /** Whether it is to end: with its job, or with the step that uses the Action. */
+  /** Whether the step must end, along with its job or with the step that uses its Action. */
   readonly isEnding: boolean;
   readonly budget: Budget;
 }
 
-/** What is due for a step whose turn it is to run. */
+/** Returns the next event for a step whose turn it is to run. */
 export function observeTurn({ context, job, stepList, plan }: StepContext, step: StepStatus): StepEvent | undefined {
   const { now } = context;
-  if (lostFiles(context, job) !== undefined) return undefined; // the job's business
+  if (lostFiles(context, job) !== undefined) return undefined; // the job handles this
   const built = buildRun(context, job, stepList, plan, step.collision ?? 0);
   if (built.ok) return { type: "START", runName: built.run.metadata.name, now };
-  // The Runtime may still come; its workspace says that it is waited for.
+  // The Runtime may still be created. The workspace reports that it is waiting for the Runtime.
   if (built.reason === "RuntimeNotFound") return undefined;
   const reason = cannotStartReasons.find((each) => each === built.reason) ?? "ExpressionFailed";
   return cannotStart(stepList, plan, { reason, message: built.message, now });
 }
 
 /**
- * Why a step cannot have its files; undefined when it can, or when they are only still to be created. A workspace that
- * a step has used never comes back; before that, one that does not exist is created.
+ * Returns why a step's files are unavailable, or undefined if they exist or have yet to be created. A workspace that a step has
+ * used never comes back. Before first use, a missing workspace is created.
  */
 function lostFiles(context: JobContext, job: JobStatus): string | undefined {
   const workspace = workspaceOf(context, job);
   return noStepEnded(job.steps ?? []) && workspace.kind === "absent" ? undefined : whyGone(workspace);
 }
 
-/** What is due for a step whose child Run was ordered. */
+/** Returns the next event for a step whose child Run was requested. */
 export function observeRun(input: StepContext, step: StepStatus): StepEvent | undefined {
   const { context, job, stepList, plan, stored, isEnding } = input;
   const { seen, now } = context;
   const name = step.runName ?? "";
-  // Ordered in this very pass: nothing can be there yet.
+  // The Run was requested in this pass, so it cannot exist yet.
   if (stored?.runName !== name) return undefined;
   const found = seen.runs.get(name) ?? { kind: "absent" };
   const nextName = () => runNameOf(context, job, plan, stepList.parent, (step.collision ?? 0) + 1);
@@ -68,7 +68,8 @@ export function observeRun(input: StepContext, step: StepStatus): StepEvent | un
       { ...child, nextName: () => ({ runName: nextName() }), cancel },
       input.budget,
     );
-    // It is not created for files that are gone: their Runtime may be, too, and would be waited for in vain.
+    // Do not create the Run if the files are lost. Their Runtime may have been deleted too, and the step would wait for it in
+    // vain.
     const isDue = event?.type === "CHILD_MISSING" && !child.isStopping && step.startTime === undefined;
     const missed = isDue && !noStepEnded(job.steps ?? []) ? lostFiles(context, job) : undefined;
     return missed === undefined ? event : observeLostFiles(job, missed, nextName, now);
@@ -83,14 +84,17 @@ export function observeRun(input: StepContext, step: StepStatus): StepEvent | un
   return observeProgress(run, input, firstSeen(context, run));
 }
 
-/** No attempt of it ever began, and none can begin while it is in this phase. */
+/** Whether no attempt of the Run has started, and none can start in its current phase. */
 export const neverClaimed = (run: Run): boolean =>
   (run.status?.attempt ?? 0) === 0 && (run.status?.phase ?? "Pending") === "Pending";
 
-/** Its files are gone before it began. The first step takes a new workspace; a later one would miss what came before. */
+/**
+ * Handles files that were lost before the step started. The first step takes a new workspace, but a later step would miss the
+ * earlier files.
+ */
 function observeLostFiles(job: JobStatus, message: string, nextName: () => string, now: number): StepEvent | undefined {
   if (!noStepEnded(job.steps ?? [])) return { type: "CHILD_FAILED", reason: "WorkspaceLost", message, now };
-  // Without a new workspace a new Run is of no use: the job ends the step.
+  // A new Run is useless without a new workspace, so the job ends the step.
   return hasNamesLeft(job) ? { type: "REPLACE", runName: nextName(), message, now } : undefined;
 }
 
@@ -139,7 +143,10 @@ interface Left {
   readonly message: string;
 }
 
-/** What a Run without success says and wrote. That outputs have no room is told, and is no reason of its own. */
+/**
+ * Returns the message and outputs of an unsuccessful Run. Outputs that do not fit are mentioned in the message, but do not
+ * change the reason.
+ */
 function leftBy(run: Run, input: StepContext): Left {
   const { budget } = input;
   const { metadata, status } = run;
@@ -157,18 +164,18 @@ function wordsOf(run: Run, { context, job }: StepContext): string | undefined {
   return messageOf(run, workspace.kind === "ours" ? workspace.object.status?.boundPod : undefined);
 }
 
-/** Whether its failure is none for the job. */
+/** Whether the job tolerates this step's failure. */
 function passesOver({ stepList, plan }: StepContext): boolean {
   return holds(plan.continueOnError, () => ownValues(stepList, plan));
 }
 
-/** How many artifacts the job would have with those of a Run; a name that is there already is replaced. */
+/** Returns how many artifacts the job would have after adding a Run's artifacts. An existing name is replaced. */
 function artifactCount(job: JobStatus, run: Run): number {
   const names = (run.status?.artifactRefs ?? []).map(({ name }) => name);
   return new Set([...Object.keys(job.artifacts ?? {}), ...names]).size;
 }
 
-/** A failed Run always has one of these reasons; a hand-made status may not. */
+/** A failed Run always has one of these reasons, unless its status was written manually. */
 function failureOf(reason: string | undefined): Exclude<RunFailureReason, "Cancelled"> {
   return (reason ?? "AttemptLost") as Exclude<RunFailureReason, "Cancelled">;
 }

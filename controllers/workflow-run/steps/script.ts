@@ -8,12 +8,12 @@ import { type AdvancedStep, type Chain, hasTurn, jobWith, refusal, type StepMove
 import type { StepListContext } from "./context.ts";
 import { observeRun, observeTurn, type StepContext } from "./observe-script.ts";
 
-/** A script: one child Run. */
+/** Advances a script step, which is one child Run. */
 export const scriptMover: StepMover<ScriptWork> = { advance: advanceRun, deadline: () => undefined };
 
 function advanceRun(chain: Chain, stepList: StepListContext, plan: StepPlan, old: StepStatus): AdvancedStep {
   const { context, budget, stored } = chain;
-  // The job with these steps: those of an Action are inside one of its own.
+  // The job with these steps. The steps of an Action are nested in one of the job's own steps.
   const job = jobWith(chain, stepList);
   const input: StepContext = {
     context,

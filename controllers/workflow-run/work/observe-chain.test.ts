@@ -4,7 +4,7 @@ import { hasStopped } from "./observe-chain.ts";
 
 const steps = (...phases: StepPhase[]) => phases.map((phase) => ({ name: "s", phase }));
 
-test("a stopping chain is over as soon as nothing of it is at work, or still to clean up", () => {
+test("a stopping chain ends as soon as no step is running or has yet to clean up", () => {
   expect(hasStopped(steps("Stopping", "Waiting"), "ends")).toBe(false);
   expect(hasStopped(steps("Cancelled", "Waiting"), "ends")).toBe(true);
   expect(hasStopped(steps("Cancelled", "Waiting"), "cleans up")).toBe(false);

@@ -1,4 +1,4 @@
-/** What the steps of a chain amount to, be it a job or an Action (machines/work/chain.ts). */
+/** Determines the combined result of a chain of steps, in a job or an Action (machines/work/chain.ts). */
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { isActive, sumOfSteps } from "#machines/derive.ts";
 import { causeOf } from "#machines/job-status.ts";
@@ -10,13 +10,13 @@ import { type Budget, outputsTooLarge } from "../budget.ts";
 import type { Course } from "../cleanup.ts";
 import { outerValues, type StepListContext } from "../steps/context.ts";
 
-/** What the end of a chain looks at. */
+/** The inputs for ending a chain. */
 export interface ChainEnd {
-  /** Where its steps stand. */
+  /** The context of its steps. */
   readonly stepList: StepListContext;
-  /** As they are declared. */
+  /** The declared outputs. */
   readonly outputs: ReadonlyMap<string, Template>;
-  /** Whether its failure counts. */
+  /** Whether its failure is tolerated. */
   readonly continued: () => { readonly continued?: boolean };
   readonly budget: Budget;
   readonly now: number;
@@ -29,7 +29,7 @@ export function leftBehind({ stepList, outputs: declared, continued, budget, now
   return { ...(Object.keys(outputs).length > 0 && budget.takeOutputs(outputs) && { outputs }), ...continued(), now };
 }
 
-/** The end of a chain whose steps have all ended. @param instead of a failure: another attempt */
+/** Returns the final event of a chain whose steps have all ended. @param instead returns another attempt to replace a failure */
 export function observeSum<Other = never>(
   steps: readonly StepStatus[],
   end: ChainEnd,
@@ -49,6 +49,8 @@ export function observeSum<Other = never>(
   return instead?.({ reason, message }) ?? { type: "OUTPUTS_FAILED", reason, message, ...end.continued(), now };
 }
 
-/** Whether a chain that has to end is through. A step that cleans up waits for its turn: for a Runtime, or for the run to be resumed. */
+/**
+ * Whether a chain that has to end has finished. A cleanup step may still be waiting for a Runtime, or for the run to be resumed.
+ */
 export const hasStopped = (steps: readonly StepStatus[], course: Course): boolean =>
   !steps.some((step) => isActive(step) || (course === "cleans up" && step.phase === "Waiting"));
