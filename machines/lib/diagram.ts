@@ -73,7 +73,7 @@ export interface Decorator {
   line?(line: TextLine): Attributes;
 }
 
-/** Returns the children of the diagram's `<svg class="statechart">` element. `console/web/statechart.css` styles them. */
+/** Returns the children of the diagram's `<svg class="statechart">` element. `console/web/styles/diagram.css` styles them. */
 export function drawDiagram<Element>(
   h: CreateElement<Element>,
   { states, arrows, start }: Diagram,

@@ -13,7 +13,7 @@ export const minFontSize = 11;
 
 const maxWidth = (pageWidth * fontSize("event")) / minFontSize;
 
-export const diagramStyles = readFileSync(new URL("../../console/web/statechart.css", import.meta.url), "utf8");
+export const diagramStyles = readFileSync(new URL("../../console/web/styles/diagram.css", import.meta.url), "utf8");
 
 export interface Picture {
   /** The file name, without an extension. */

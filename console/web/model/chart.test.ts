@@ -1,34 +1,41 @@
 import { expect, test } from "vitest";
+import type { TimelineEntry } from "#api/history/timeline.ts";
 import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
-import { nextMoves, passedStates } from "#machines/lib/reach.ts";
-import { layOutChart } from "./chart.ts";
+import { nextMoves } from "#machines/lib/reach.ts";
+import { historySteps } from "./chart.ts";
 
 const run = describe(lifecycle("run").machine);
-const job = describe(lifecycle("job").machine);
+const at = (second: number) => `2026-01-01T00:00:0${second}Z`;
+const created = { to: "Pending", time: at(1) };
 
-test("only states that every way leads through count as passed", () => {
-  expect(passedStates(run, run.initial)).toEqual([]);
-  expect(passedStates(run, "Running")).toEqual(["Pending", "Scheduled"]);
-  // A Run may be cancelled before it has a place.
-  expect(passedStates(run, "Cancelled")).toEqual(["Pending"]);
-  // A step can only end badly when the job runs.
-  expect(passedStates(job, "Failed", "StepFailed")).toEqual(["Waiting", "Queued", "Running"]);
-});
+const stepsOf = (entries: readonly TimelineEntry[], dropped = 0) =>
+  historySteps(run, { entries, dropped }).map(({ transitions, durationMs }) => [transitions, durationMs]);
 
-test("a state that does not exist is after nothing", () => {
-  expect(passedStates(run, "Elsewhere")).toEqual([]);
-});
-
-test("the way is drawn with what was seen, and what can still come", () => {
-  const { states, moves, width, height } = layOutChart(run, "Running", undefined, ["Running"]);
-  const standing = Object.fromEntries(states.map((state) => [state.name, state.standing]));
-  expect(standing).toMatchObject({ Pending: "passed", Scheduled: "passed", Running: "now", Succeeded: "ahead" });
-  expect(moves.filter(({ isTaken }) => isTaken).map(({ from, to }) => `${from} ${to}`)).toEqual([
-    "Pending Scheduled",
-    "Scheduled Running",
+test("each entry is linked to its transition, and lasts until the next entry", () => {
+  const assigned = { from: "Pending", to: "Scheduled", event: "ASSIGN", time: at(3) };
+  const handedBack = { from: "Scheduled", to: "Pending", event: "HAND_BACK", time: at(4) };
+  expect(stepsOf([created, assigned, handedBack])).toEqual([
+    [[], 2000],
+    [["Pending ASSIGN"], 1000],
+    [["Scheduled HAND_BACK"], undefined],
   ]);
-  for (const { x, y } of states) expect(x >= 0 && y >= 0 && x < width && y < height).toBe(true);
+});
+
+test("an entry without a previous state is not linked to any transition, and the gap has no duration", () => {
+  expect(stepsOf([created, { to: "Cancelled", event: "CANCEL", time: at(5) }])).toEqual([
+    [[], undefined],
+    [[], undefined],
+  ]);
+});
+
+test("the first state has no duration if later transitions were dropped", () => {
+  const assigned = { from: "Pending", to: "Scheduled", time: at(9) };
+  expect(stepsOf([created, assigned], 4)[0]).toEqual([[], undefined]);
+});
+
+test("a clock that is behind does not cause a negative duration", () => {
+  expect(stepsOf([created, { from: "Pending", to: "Scheduled", time: at(0) }])[0]).toEqual([[], 0]);
 });
 
 test("whoever can send the next event is named", () => {

@@ -1,17 +1,22 @@
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { type ComponentChild, h } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { Timeline } from "#api/history/timeline.ts";
 import type { ChartModel } from "#machines/lib/describe.ts";
+import { type CreateElement, type Diagram, drawDiagram } from "#machines/lib/diagram.ts";
 import type { Writer } from "#machines/lib/meta.ts";
 import { nextMoves } from "#machines/lib/reach.ts";
 import { ask } from "../browser/api.ts";
-import { layOutChart, stateHeight } from "../model/chart.ts";
+import { type HistoryStep, historySteps } from "../model/chart.ts";
+import { ChartHistory } from "./chart-history.tsx";
 
 export interface ChartProps {
   /** Name of the statechart, e.g. `workflow-run`. */
   readonly chart: string;
-  /** Whose chart it is; another one begins anew. */
-  readonly of: string;
   readonly state: string;
-  readonly reason: string | undefined;
+  /** The recorded history. Jobs and steps have none. */
+  readonly timeline?: Timeline | undefined;
+  readonly of?: string;
+  readonly reason?: string | undefined;
 }
 
 const writerNames: Readonly<Record<Writer, string>> = {
@@ -21,100 +26,118 @@ const writerNames: Readonly<Record<Writer, string>> = {
   user: "you, or any user with permission",
 };
 
-/** The statechart of an object, with where it is, where it has been, and what can come next. */
-export function Chart({ chart, of, state, reason }: ChartProps) {
-  const model = useCharts()?.[chart];
-  const seen = useSeen(of, state);
-  const placed = useMemo(
-    () => model && layOutChart(model, state, reason, seen.split(" ")),
-    [model, state, reason, seen],
-  );
-  if (model === undefined || placed === undefined) return <p class="dim empty">Loading…</p>;
-  const next = nextMoves(model, state);
+/** The statechart of an object, with its current state, its history and its possible next states. */
+export function Chart(props: ChartProps) {
+  const charts = useCharts();
+  if (charts === undefined) return <p class="dim empty">Loading…</p>;
+  if (charts instanceof Error) return <p role="alert">Could not load the statechart: {charts.message}</p>;
+  const model = charts.models[props.chart];
+  const diagram = charts.diagrams[props.chart];
+  if (model === undefined || diagram === undefined) return <p role="alert">Unknown statechart {props.chart}.</p>;
+  return <LoadedChart key={props.chart} {...props} model={model} diagram={diagram} />;
+}
+
+function LoadedChart({ state, timeline, model, diagram }: ChartProps & { model: ChartModel; diagram: Diagram }) {
+  const steps = timeline === undefined ? [] : historySteps(model, timeline);
+  // Steps are selected by value, because their positions shift when old entries are dropped.
+  const [selection, setSelection] = useState<readonly HistoryStep[]>([]);
+  const selected = steps.filter((step) => selection.some(({ to, time }) => to === step.to && time === step.time));
+  const svg = useRef<SVGSVGElement>(null);
+  const selectStep = (step: HistoryStep) => {
+    setSelection(selected.length === 1 && selected.includes(step) ? [] : [step]);
+    svg.current?.querySelector(`[data-state="${CSS.escape(step.to)}"]`)?.scrollIntoView({ block: "nearest" });
+  };
+  const classOf = (matches: (step: HistoryStep) => boolean) =>
+    selected.some(matches) ? "visited selected" : steps.some(matches) ? "visited" : "";
+  const parts = drawDiagram(h as CreateElement<ComponentChild>, diagram, {
+    state: ({ name }) => ({
+      class: `${classOf(({ to }) => to === name)} ${name === state ? "current" : ""}`,
+      onClick: () => setSelection(steps.filter(({ to }) => to === name)),
+    }),
+    arrow: (ids) => {
+      const matches = ({ transitions }: HistoryStep) => transitions.some((id) => ids.includes(id));
+      return { class: classOf(matches), onClick: () => setSelection(steps.filter(matches)) };
+    },
+    // An arrow can have many events. One is only marked if the history identifies it.
+    line: (line) => ({
+      class: classOf(
+        ({ transitions }) => transitions.length > 0 && transitions.every((id) => line.transitions.includes(id)),
+      ),
+    }),
+  });
+  const { width, height } = diagram;
   return (
-    <section aria-label="Statechart">
-      <p>{model.states.find(({ name }) => name === state)?.description}</p>
-      <div class="graph">
-        <svg
-          class="chart"
-          width={placed.width}
-          height={placed.height}
-          viewBox={`0 ${placed.top} ${placed.width} ${placed.height}`}
-          role="img"
-          aria-label={`${state}, after ${
-            placed.states
-              .filter((one) => one.standing === "passed")
-              .map((one) => one.name)
-              .join(", ") || "nothing"
-          }`}
-        >
-          <defs>
-            <marker id="arrow" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="5" markerHeight="5" orient="auto">
-              <path d="M0 0 8 4 0 8Z" />
-            </marker>
-          </defs>
-          {placed.moves.map(({ from, to, path, isTaken, events }) => (
-            <path key={`${from} ${to}`} class={isTaken ? "edge taken" : "edge"} d={path} marker-end="url(#arrow)">
-              <title>{`${from} → ${to}: ${events.join(", ")}`}</title>
-            </path>
-          ))}
-          {placed.states.map(({ name, description, standing, x, y, width }) => (
-            <g key={name} class={`state ${standing}`} transform={`translate(${x} ${y})`}>
-              <title>{description}</title>
-              <rect width={width} height={stateHeight} rx="8" />
-              <text x={width / 2} y={stateHeight / 2 + 5} text-anchor="middle">
-                {name}
-              </text>
-            </g>
-          ))}
-        </svg>
+    <section aria-label="Statechart" class="chart-tab">
+      <div class="chart-facts">
+        <p>
+          <strong>{state}:</strong> {model.states.find(({ name }) => name === state)?.description}
+        </p>
+        {timeline === undefined ? (
+          <p class="dim">Jobs and steps do not record a history, so the diagram only marks the current state.</p>
+        ) : (
+          <ChartHistory steps={steps} dropped={timeline.dropped} selected={selected} onSelect={selectStep} />
+        )}
+        <NextStates model={model} state={state} />
       </div>
-      {next.length === 0 ? (
-        <p class="dim">{state} is a final state.</p>
-      ) : (
-        <table class="next">
-          <thead>
-            <tr>
-              <th scope="col">Next state</th>
-              <th scope="col">When</th>
-              <th scope="col">Sent by</th>
-            </tr>
-          </thead>
-          <tbody>
-            {next.map(({ id, event, to, description, writers }) => (
-              <tr key={id}>
-                <th scope="row">
-                  {to} <small>{event}</small>
-                </th>
-                <td>{description}</td>
-                <td>{writers.map((writer) => writerNames[writer]).join(", ")}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      )}
+      <svg
+        ref={svg}
+        class="statechart"
+        width={width}
+        height={height}
+        viewBox={`0 0 ${width} ${height}`}
+        role="img"
+        aria-label={`The ${model.name} statechart. The current state is ${state}.`}
+      >
+        {parts}
+      </svg>
     </section>
   );
 }
 
-/** States of one object since it is shown here, in their order, with blanks between. */
-function useSeen(of: string, state: string): string {
-  const seen = useRef({ of, states: [state] });
-  if (seen.current.of !== of) seen.current = { of, states: [state] };
-  if (seen.current.states.at(-1) !== state) seen.current.states.push(state);
-  return seen.current.states.join(" ");
+function NextStates({ model, state }: { readonly model: ChartModel; readonly state: string }) {
+  const next = nextMoves(model, state);
+  if (next.length === 0) return <p class="dim">{state} is a final state.</p>;
+  return (
+    <table class="next">
+      <thead>
+        <tr>
+          <th scope="col">Next state</th>
+          <th scope="col">When</th>
+        </tr>
+      </thead>
+      <tbody>
+        {next.map(({ id, event, to, description, writers }) => (
+          <tr key={id}>
+            <th scope="row">
+              {to} <small>{event}</small>
+            </th>
+            <td>
+              {description} <small>Sent by {writers.map((writer) => writerNames[writer]).join(", ")}.</small>
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
 }
 
-type Charts = Readonly<Record<string, ChartModel>>;
+interface Charts {
+  readonly models: Readonly<Record<string, ChartModel>>;
+  readonly diagrams: Readonly<Record<string, Diagram>>;
+}
 
 let charts: Promise<Charts> | undefined;
 
-function useCharts(): Charts | undefined {
-  const [found, setFound] = useState<Charts>();
+/** Loads the statecharts when a statechart tab is first opened, so that they do not slow down the first page. */
+function useCharts(): Charts | Error | undefined {
+  const [found, setFound] = useState<Charts | Error>();
   useEffect(() => {
-    charts ??= ask<Charts>("GET", "/api/charts");
-    charts.then(setFound, () => {
+    charts ??= Promise.all([ask<Charts["models"]>("GET", "/api/charts"), import("../model/diagrams.gen.ts")]).then(
+      ([models, { diagrams }]) => ({ models, diagrams }),
+    );
+    charts.then(setFound, (error: Error) => {
       charts = undefined;
+      setFound(error);
     });
   }, []);
   return found;

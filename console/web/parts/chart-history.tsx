@@ -1,0 +1,40 @@
+import type { HistoryStep } from "../model/chart.ts";
+import { span } from "../model/times.ts";
+import { At } from "./time.tsx";
+
+interface Props {
+  readonly steps: readonly HistoryStep[];
+  /** The number of transitions after the first step that are no longer stored. */
+  readonly dropped: number;
+  readonly selected: readonly HistoryStep[];
+  readonly onSelect: (step: HistoryStep) => void;
+}
+
+/** The history of an object as a timeline. Selecting an entry highlights it in the diagram. */
+export function ChartHistory({ steps, dropped, selected, onSelect }: Props) {
+  return (
+    <ol class="chart-history" aria-label="History">
+      {steps.map((step) => (
+        <li key={step.index}>
+          {step.index === 1 && dropped > 0 && (
+            <small class="gap">
+              {dropped === 1 ? "1 older transition is" : `${dropped} older transitions are`} no longer stored.
+            </small>
+          )}
+          <button type="button" aria-pressed={selected.includes(step)} onClick={() => onSelect(step)}>
+            {step.time === undefined ? <small>time unknown</small> : <At time={step.time} />} <strong>{step.to}</strong>{" "}
+            <small>{causeOf(step)}</small>{" "}
+            <span class="dim">{step.durationMs !== undefined && `for ${span(step.durationMs)}`}</span>
+          </button>
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+function causeOf({ index, from, event, writer }: HistoryStep): string {
+  if (index === 0) return "created";
+  const cause = [event, writer && `by the ${writer}`].filter(Boolean).join(" ");
+  if (cause === "") return "transition not recorded";
+  return from === undefined ? `${cause}, previous state unknown` : cause;
+}
