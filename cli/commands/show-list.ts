@@ -7,7 +7,7 @@ import { namespaceProblem } from "../cluster/errors.ts";
 import { byAge, listTable } from "../cluster/list-table.ts";
 import { writeAs } from "../output/for-people.ts";
 import { type Format, show } from "../output/format.ts";
-import { tableLines } from "../output/table.ts";
+import { fittedTableLines } from "../output/table.ts";
 
 /** Objects per page. This keeps both the number of round trips and the time per request low. */
 const pageSize = 1000;
@@ -50,16 +50,18 @@ async function listText<T extends KubeObject>(
 ): Promise<string | undefined> {
   const { format, allNamespaces, keep, labelSelector, fieldSelector } = options;
   const selection = { namespace: allNamespaces ? undefined : namespace, labelSelector, fieldSelector };
+  // Scripts, and users who ask for `-o wide`, get every column.
+  const width = env.out.isTerminal && format.as === "table" && !format.wide ? env.out.columns() : undefined;
   if (format.as === "table" && keep === undefined) {
     // The server computes the cells, so only a fraction of each object is transferred.
     const table = await listTable(client.transport, resource, { ...selection, wide: format.wide });
     if (table.rows.length === 0) return undefined;
     const rows = table.rows.map((cells) => cells.map(printable));
-    return `${tableLines(table.headers, rows).join("\n")}\n`;
+    return `${fittedTableLines(table.headers, rows, width).join("\n")}\n`;
   }
   const list = await listAll(client.of(resource), { ...selection, limit: pageSize });
   const items = list.items.filter(keep ?? Boolean);
   if (format.as === "table") items.sort((a, b) => byAge(a.metadata.creationTimestamp, b.metadata.creationTimestamp));
   if (items.length === 0) return undefined;
-  return show(items, { resource, format, now: env.clock.now(), allNamespaces, list: true });
+  return show(items, { resource, format, now: env.clock.now(), allNamespaces, list: true, width });
 }

@@ -110,7 +110,8 @@ const addWorkflowGet: AddCommand = (parent, env, end) => {
     .description("Shows the jobs, steps, outputs and artifacts of WorkflowRuns, as a tree or in another output format.")
     .argument("<NAME...>", "names of WorkflowRuns")
     .option("-o, --output <format>", formatHelp.replace("a table", "a tree"))
-    .action(async (names: string[], flags: ListFlags) => {
+    .option("--expand", "show every successful instance of a matrix, instead of only their number")
+    .action(async (names: string[], flags: ListFlags & { readonly expand?: true }) => {
       const format = parseFormat(flags.output);
       end(
         await inCluster(flags, env, (cluster) => {
@@ -120,7 +121,7 @@ const addWorkflowGet: AddCommand = (parent, env, end) => {
             const order = await orderOf(run, cluster);
             const used = await readUsedRuns(run, cluster);
             const options = { now: env.clock.now(), color: env.out.color, used, ...(order && { order }) };
-            const lines = renderTree(run, options);
+            const lines = renderTree(run, { ...options, foldMatrices: flags.expand !== true });
             env.out.write(lines.map((line) => `${line}\n`).join(""));
             return undefined;
           });

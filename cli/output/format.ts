@@ -7,7 +7,7 @@ import { printable } from "#sdk/text.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { compilePath, compileTemplate } from "./json-path.ts";
-import { tableLines } from "./table.ts";
+import { fittedTableLines } from "./table.ts";
 
 /** How objects are shown. */
 export type Format =
@@ -43,6 +43,8 @@ export interface ShowOptions {
   readonly allNamespaces?: boolean;
   /** Whether the user requested a list. If so, data formats print a List, even for a single object. */
   readonly list: boolean;
+  /** The maximum length of a table's lines. */
+  readonly width?: number | undefined;
 }
 
 /** Formats the objects, with a trailing newline. */
@@ -73,7 +75,7 @@ function data(objects: readonly KubeObject[], { resource, list }: ShowOptions): 
 /** Formats a table with the columns of `kubectl get`. */
 async function table(
   objects: readonly KubeObject[],
-  { resource, now, allNamespaces = false }: ShowOptions,
+  { resource, now, allNamespaces = false, width }: ShowOptions,
   wide: boolean,
 ): Promise<string[]> {
   // Loaded lazily, because the columns are defined with the schemas, which need a large library.
@@ -86,7 +88,7 @@ async function table(
     object.metadata.name,
     ...columns.map(({ read }) => read(object, now)),
   ]);
-  return tableLines(headers, rows);
+  return fittedTableLines(headers, rows, width);
 }
 
 function readerOf({ name, type, jsonPath }: Column) {

@@ -1,13 +1,56 @@
+import { cut } from "#sdk/text.ts";
+
+type Cells = readonly string[];
+
 /** Aligns columns three spaces apart, as kubectl does. The last column is not padded. */
-export function tableLines(headers: readonly string[], rows: readonly (readonly string[])[]): string[] {
+export function tableLines(headers: Cells, rows: readonly Cells[], gap = 3): string[] {
   const lines = [headers, ...rows];
-  const widths = headers.map((_, column) =>
-    lines.reduce((longest, cells) => Math.max(longest, cells[column]?.length ?? 0), 0),
-  );
+  const widths = headers.map((_, column) => widthOf(lines, column));
   return lines.map((cells) =>
     cells
       .map((cell, column) => (column === cells.length - 1 ? cell : cell.padEnd(widths[column] ?? 0)))
-      .join("   ")
+      .join(" ".repeat(gap))
       .trimEnd(),
   );
+}
+
+const widthOf = (lines: readonly Cells[], column: number): number =>
+  lines.reduce((longest, cells) => Math.max(longest, cells[column]?.length ?? 0), 0);
+
+const narrowGap = 2;
+/** A column is not shortened below this width. */
+const minWidth = 12;
+/** Users copy names into other commands, so these columns are shortened last and never omitted. */
+const essential = ["NAMESPACE", "NAME", "PHASE"];
+/** The columns to omit first. A name usually starts with its Workflow, and a Pod matters only for debugging. */
+const leastUseful = ["WORKFLOW", "POD", "JOBS", "PROGRESS"];
+
+/**
+ * Like {@link tableLines}, but no line is longer than `width`. Until the table fits, this function omits empty columns, omits the
+ * least useful columns, shortens long cells, and omits columns from the right.
+ */
+export function fittedTableLines(headers: Cells, rows: readonly Cells[], width = Number.POSITIVE_INFINITY): string[] {
+  const whole = tableLines(headers, rows);
+  if (whole.every((line) => line.length <= width)) return whole;
+  const lines = [headers, ...rows];
+  const all = headers.map((header, index) => ({ header, index, width: widthOf(lines, index) }));
+  const shown = new Set(all.filter(({ index }) => widthOf(rows, index) > 0));
+  const excess = () => [...shown].reduce((sum, column) => sum + column.width + narrowGap, -narrowGap) - width;
+  const omit = (columns: typeof all) => {
+    for (const column of columns) if (excess() > 0) shown.delete(column);
+  };
+  const shorten = (columns: typeof all) => {
+    for (const column of columns.filter((each) => shown.has(each)).sort((a, b) => b.width - a.width)) {
+      column.width -= Math.max(0, Math.min(excess(), column.width - minWidth));
+    }
+  };
+  const optional = all.filter(({ header }) => !essential.includes(header));
+  omit(leastUseful.flatMap((name) => all.filter(({ header }) => header === name)));
+  shorten(optional);
+  omit(optional.toReversed());
+  shorten(all);
+  const [head = [], ...body] = lines.map((cells) =>
+    [...shown].map((column) => cut(cells[column.index] ?? "", column.width)),
+  );
+  return tableLines(head, body, narrowGap).map((line) => cut(line, width));
 }

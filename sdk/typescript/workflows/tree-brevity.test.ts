@@ -19,6 +19,27 @@ test("200 jobs fit on 30 lines: the failed one, some at work, and counts", () =>
   );
 });
 
+test("the successful instances of a matrix are folded on request, and other jobs are not", () => {
+  const instances = [0, 1, 2].map((n) => [`test.${n}`, { phase: n === 1 ? "Failed" : "Succeeded", matrix: { n } }]);
+  const succeeded = { phase: "Succeeded" };
+  const jobs = {
+    a: succeeded,
+    b: succeeded,
+    test: { phase: "Failed", instances: 3 },
+    ...Object.fromEntries(instances),
+  };
+  const run = { metadata: { uid: "uid", name: "ci" }, spec: {}, status: { phase: "Failed" as const, jobs } };
+  expect(renderTree(run, { now: 0, foldMatrices: true })).toEqual([
+    "✖ ci  Failed",
+    "├─ ✔ a  Succeeded",
+    "├─ ✔ b  Succeeded",
+    "└─ ✖ test  Failed",
+    "   ├─ ✖ test.1 (1)  Failed",
+    "   └─ ✔ 2 instances  Succeeded",
+  ]);
+  expect(renderTree(run, { now: 0 })).toHaveLength(7);
+});
+
 const failedStep = {
   name: "test",
   phase: "Failed" as const,

@@ -13,6 +13,17 @@ export function withoutRepeatedMessages(node: TreeNode): TreeNode {
   return { ...node, children: node.children.map(withoutRepeatedMessages), ...(repeats && { message: undefined }) };
 }
 
+const bare = { durationMs: undefined, remarks: [], message: undefined, outputs: [], artifacts: [], children: [] };
+
+/** Replaces two or more successful instances of a matrix with one node that counts them. */
+export function withFoldedMatrices(node: TreeNode): TreeNode {
+  const children = node.children.map(withFoldedMatrices);
+  const others = children.filter(({ phase }) => phase !== "Succeeded");
+  const count = children.length - others.length;
+  if (!node.isMatrix || count < 2) return { ...node, children };
+  return { ...node, children: [...others, { ...bare, phase: "Succeeded", name: `${count} instances` }] };
+}
+
 /** What people look for, the most urgent first. */
 const urgent: readonly TreeNode["phase"][] = ["Failed", "Timeout", "Suspended", "Stopping", "Running"];
 
@@ -25,7 +36,6 @@ export function condensed(node: TreeNode, most: number): TreeNode {
     node.children.filter((child) => !shown.has(child)),
     ({ phase }) => phase,
   );
-  const bare = { durationMs: undefined, remarks: [], message: undefined, outputs: [], artifacts: [], children: [] };
   const counts = [...others].map(([phase, [first, ...more]]) => ({
     ...bare,
     phase,

@@ -27,6 +27,8 @@ export interface TreeNode {
   readonly outputs: readonly (readonly [name: string, value: string])[];
   readonly artifacts: readonly ArtifactRef[];
   readonly children: readonly TreeNode[];
+  /** True for a job whose children are the instances of its matrix. */
+  readonly isMatrix?: true;
 }
 
 /**
@@ -77,7 +79,7 @@ function jobNodes({ status }: WorkflowRun, branch: Branch, order?: readonly stri
       const instance = all[one];
       return instance === undefined ? [] : [jobNode(one, instance, branch)];
     });
-    return below.length === 0 ? node : { ...node, children: [...node.children, ...below] };
+    return below.length === 0 ? node : { ...node, isMatrix: true, children: [...node.children, ...below] };
   });
 }
 

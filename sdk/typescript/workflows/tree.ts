@@ -3,7 +3,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { cut, type Paint, paint, printable, size } from "../text.ts";
-import { condensed, withoutRepeatedMessages } from "./tree-brevity.ts";
+import { condensed, withFoldedMatrices, withoutRepeatedMessages } from "./tree-brevity.ts";
 import { runNode, type TreeNode, treeOf } from "./tree-model.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
@@ -16,6 +16,8 @@ export interface TreeOptions {
   readonly width?: number;
   /** The number of available lines. A longer tree shows failed and running nodes, and counts the rest. */
   readonly height?: number;
+  /** Whether to replace the successful instances of a matrix with one line that counts them. The default is false. */
+  readonly foldMatrices?: boolean;
   /** Order of the jobs; default the order in which they started. */
   readonly order?: readonly string[];
   /** The runs that jobs are, by name: unfolded where they are known. */
@@ -42,7 +44,8 @@ const signs: Readonly<Record<TreeNode["phase"], readonly [sign: string, color: P
 /** The WorkflowRun as a tree of jobs and steps: phases, durations, reasons, outputs and artifacts, one line each. */
 export function renderTree(run: WorkflowRun, options: TreeOptions): string[] {
   const { height = Number.POSITIVE_INFINITY } = options;
-  const tree = withoutRepeatedMessages(treeOf(run, options.now, options.order, options.used));
+  const whole = withoutRepeatedMessages(treeOf(run, options.now, options.order, options.used));
+  const tree = options.foldMatrices ? withFoldedMatrices(whole) : whole;
   let lines = renderNode(tree, "", "", options);
   for (let most = height; lines.length > height && most > 0; most = Math.floor(most * 0.7)) {
     lines = renderNode(condensed(tree, most), "", "", options);
