@@ -1,0 +1,110 @@
+/** Gathers everything that the explorer shows about one revision. */
+import { execFileSync } from "node:child_process";
+import { cpSync, existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Lifecycle } from "#machines/index.ts";
+import type { Diagram } from "#machines/lib/diagram.ts";
+import { type NestedChart, nest } from "#machines/lib/hierarchy.ts";
+import { testsOf } from "../../statecharts.ts";
+import type { Change, ChartDiff } from "../../statecharts-diff/compare.ts";
+import { loadLifecycles, type Revision } from "../../statecharts-diff/revision.ts";
+import { graphOf } from "../graph.ts";
+import { layOut } from "../layout.ts";
+import { statelyDefinition } from "../stately.ts";
+import { type ChartData, layoutKey, type RevisionData, type Side, type TransitionData } from "./data.ts";
+
+export interface Source {
+  readonly root: string;
+  /** Undefined for the working tree. */
+  readonly ref: string | undefined;
+  readonly revision: Revision;
+}
+
+export async function collect(source: Source, side: Side, diffs: readonly ChartDiff[]): Promise<RevisionData> {
+  const { revision, ref } = source;
+  const files = new Map<string, string | undefined>();
+  const embed = (file: string): boolean => {
+    if (!files.has(file)) files.set(file, readSource(source, file));
+    return files.get(file) !== undefined;
+  };
+  const lifecycles = revision.statecharts.length === 0 ? [] : lifecyclesWithParents(revision.directory);
+  const charts: ChartData[] = [];
+  for (const lifecycle of lifecycles) {
+    const statechart = revision.statecharts.find(({ name }) => name === lifecycle.name);
+    if (statechart === undefined) continue;
+    const chart = nest(lifecycle.machine);
+    const changes = diffs.find(({ name }) => name === lifecycle.name)?.changes ?? [];
+    const transitions = Object.fromEntries(
+      statechart.transitions.map(({ id, actionCalls }): [string, TransitionData] => {
+        const location = statechart.sources[id];
+        const actions = actionCalls.map(({ name }) => name);
+        const change = changeOf(changes.filter((each) => each.transitions.some((pair) => pair[side]?.id === id)));
+        return [id, { source: location !== undefined && embed(location.file) ? location : undefined, actions, change }];
+      }),
+    );
+    charts.push({
+      chart,
+      layouts: await layoutsOf(chart),
+      transitions,
+      changedStates: Object.fromEntries(
+        changes.filter(({ kind }) => kind === "state").map(({ name, type }) => [name, type]),
+      ),
+      samples: statechart.events,
+      tests: testsOf(lifecycle).flatMap(([file, purpose]) => (embed(file) ? [{ file, purpose }] : [])),
+      stately: statelyDefinition(chart, ({ flatIds: [id = ""] }) => transitions[id]?.actions ?? []),
+    });
+  }
+  const texts = [...files].flatMap(([file, text]) => (text === undefined ? [] : [[file, text]]));
+  return { label: ref ?? "working tree", charts, files: Object.fromEntries(texts) };
+}
+
+/** In older commits, `flatten` did not record parent states. The machines of such a commit are loaded with today's version. */
+function lifecyclesWithParents(directory: string): readonly Lifecycle[] {
+  const flatten = "lib/flatten.ts";
+  const machines = join(directory, "machines");
+  if (!existsSync(join(machines, flatten)) || readFileSync(join(machines, flatten), "utf8").includes("FlattenedMeta")) {
+    return loadLifecycles(machines);
+  }
+  const copy = join(directory, "nested-machines");
+  cpSync(machines, copy, { recursive: true });
+  cpSync(join(import.meta.dirname, "../../../machines", flatten), join(copy, flatten));
+  return loadLifecycles(copy);
+}
+
+function readSource({ root, ref }: Source, file: string): string | undefined {
+  try {
+    if (ref === undefined) return readFileSync(join(root, file), "utf8");
+    const command = ["-C", root, "cat-file", "blob", "--end-of-options", `${ref}:${file}`];
+    return execFileSync("git", command, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] });
+  } catch {
+    // The revision does not have this file.
+    return undefined;
+  }
+}
+
+function changeOf(changes: readonly Change[]): TransitionData["change"] {
+  const [first] = changes;
+  if (first === undefined) return undefined;
+  if (first.type !== "changed") return { type: first.type, details: [] };
+  const list = (values: readonly string[]) => values.join(", ") || "none";
+  const details = changes.flatMap(({ kind, name, fields }) =>
+    kind === "code"
+      ? [`code of ${name}`]
+      : fields.map(({ field, before, after }) => `${field}: ${list(before)} → ${list(after)}`),
+  );
+  return { type: "changed", details };
+}
+
+/** Lays out every combination of collapsed parents in advance, so that the page needs no layout library. */
+async function layoutsOf(chart: NestedChart): Promise<Record<string, Diagram>> {
+  let combinations: string[][] = [[]];
+  for (const { name, kind, parents } of chart.states) {
+    if (kind !== "parent" || name === chart.name) continue;
+    const visible = combinations.filter((collapsed) => !parents.some((parent) => collapsed.includes(parent)));
+    combinations = [...combinations, ...visible.map((collapsed) => [...collapsed, name])];
+  }
+  const layouts: Record<string, Diagram> = {};
+  for (const collapsed of combinations)
+    layouts[layoutKey(chart, collapsed)] = await layOut(graphOf(chart, { collapsed }));
+  return layouts;
+}

@@ -1,0 +1,57 @@
+/** The data that `collect.ts` embeds in the explorer page. */
+import type { AnyEventObject } from "xstate";
+import type { Diagram } from "#machines/lib/diagram.ts";
+import type { NestedChart } from "#machines/lib/hierarchy.ts";
+import type { StatelyState } from "../stately.ts";
+
+export interface Location {
+  readonly file: string;
+  readonly line: number;
+}
+
+export type ChangeType = "added" | "removed" | "changed";
+
+export interface TransitionData {
+  readonly source: Location | undefined;
+  readonly actions: readonly string[];
+  /** How the transition differs from the other revision. */
+  readonly change: { readonly type: ChangeType; readonly details: readonly string[] } | undefined;
+}
+
+export interface ChartData {
+  readonly chart: NestedChart;
+  /** One layout for each combination of collapsed parents, by {@link layoutKey}. */
+  readonly layouts: Readonly<Record<string, Diagram>>;
+  /** By the ID of the flattened transition. */
+  readonly transitions: Readonly<Record<string, TransitionData>>;
+  readonly changedStates: Readonly<Record<string, ChangeType>>;
+  /** The sample events of the model tests. */
+  readonly samples: readonly AnyEventObject[];
+  readonly tests: readonly { readonly file: string; readonly purpose: string }[];
+  readonly stately: StatelyState;
+}
+
+export interface RevisionData {
+  /** The Git ref, or "working tree". */
+  readonly label: string;
+  readonly charts: readonly ChartData[];
+  /** The text of the source files and tests, by their path from the repository root. */
+  readonly files: Readonly<Record<string, string>>;
+}
+
+export type Side = "before" | "after";
+
+export interface ExplorerData {
+  readonly before?: RevisionData;
+  readonly after: RevisionData;
+  /** The statecharts that differ between the revisions. */
+  readonly changed: Readonly<Record<string, ChangeType>>;
+}
+
+/** Identifies a set of collapsed parents. A parent inside a collapsed parent makes no difference. */
+export function layoutKey({ states }: NestedChart, collapsed: readonly string[]): string {
+  return states
+    .filter(({ name, parents }) => collapsed.includes(name) && !parents.some((parent) => collapsed.includes(parent)))
+    .map(({ name }) => name)
+    .join();
+}

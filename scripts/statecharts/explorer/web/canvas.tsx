@@ -1,0 +1,119 @@
+import { type ComponentChild, h } from "preact";
+import { useRef, useState } from "preact/hooks";
+import { type CreateElement, drawDiagram } from "#machines/lib/diagram.ts";
+import { type ChartData, layoutKey } from "../data.ts";
+
+interface Props {
+  readonly data: ChartData;
+  readonly current: string;
+  /** The flattened transitions that a sample event can trigger now. */
+  readonly enabled: readonly string[];
+  readonly selected: readonly string[];
+  readonly onActivate: (ids: readonly string[]) => void;
+  readonly onSelect: (ids: readonly string[]) => void;
+}
+
+/** The diagram, with the controls that zoom it and collapse its parent states. */
+export function Canvas({ data, current, enabled, selected, onActivate, onSelect }: Props) {
+  const { chart, layouts, transitions, changedStates, stately } = data;
+  const [zoom, setZoom] = useState(1);
+  const [collapsed, setCollapsed] = useState<readonly string[]>([]);
+  const viewport = useRef<HTMLDivElement>(null);
+  const diagram = layouts[layoutKey(chart, collapsed)];
+  if (diagram === undefined) return null;
+  const { width, height } = diagram;
+
+  const zoomTo = (value: number) => setZoom(Math.min(4, Math.max(0.2, value)));
+  const fit = () => {
+    const { clientWidth = width, clientHeight = height } = viewport.current ?? {};
+    zoomTo(Math.min(clientWidth / width, clientHeight / height));
+  };
+  const onWheel = (event: WheelEvent) => {
+    if (!event.ctrlKey && !event.metaKey) return;
+    event.preventDefault();
+    zoomTo(zoom * 0.998 ** event.deltaY);
+  };
+  const parents = chart.states
+    .filter(({ name, kind }) => kind === "parent" && name !== chart.name)
+    .map(({ name }) => name);
+  const toggle = (name: string) =>
+    setCollapsed(collapsed.includes(name) ? collapsed.filter((each) => each !== name) : [...collapsed, name]);
+  const marks = (ids: readonly string[]) =>
+    [
+      ids.some((id) => enabled.includes(id)) && "enabled",
+      ids.some((id) => selected.includes(id)) && "selected",
+      ids.map((id) => transitions[id]?.change?.type).find(Boolean),
+    ]
+      .filter(Boolean)
+      .join(" ");
+
+  const parts = drawDiagram(h as CreateElement<ComponentChild>, diagram, {
+    state: ({ name, kind }) => {
+      const hidden = kind === "collapsed" ? chart.states.filter((state) => state.parents.includes(name)) : [];
+      const names = [name, ...hidden.map((state) => state.name)];
+      const hidesChange = chart.transitions.some(
+        ({ from, flatIds }) =>
+          hidden.some((state) => state.name === from) && flatIds.some((id) => transitions[id]?.change),
+      );
+      const classes = [
+        names.includes(current) && "current",
+        parents.includes(name) && "collapsible",
+        changedStates[name] ?? (hidesChange && "changed"),
+      ];
+      return { class: classes.filter(Boolean).join(" "), onClick: () => parents.includes(name) && toggle(name) };
+    },
+    arrow: (ids) => ({ class: marks(ids), onClick: () => onSelect(ids) }),
+    line: ({ transitions: ids }) => {
+      if (ids.length === 0) return {};
+      const onClick = (event: MouseEvent) => {
+        event.stopPropagation();
+        onActivate(ids);
+      };
+      return { class: `event ${marks(ids)}`, onClick };
+    },
+  });
+  const json = `data:application/json,${encodeURIComponent(JSON.stringify(stately, undefined, 2))}`;
+  return (
+    <section class="canvas" aria-label="Diagram">
+      <header>
+        <h2>{chart.name}</h2>
+        <p>{chart.description}</p>
+        <div class="controls">
+          <button type="button" aria-label="Zoom out" onClick={() => zoomTo(zoom / 1.25)}>
+            −
+          </button>
+          <button type="button" title="Reset the zoom" onClick={() => zoomTo(1)}>
+            {Math.round(zoom * 100)}%
+          </button>
+          <button type="button" aria-label="Zoom in" onClick={() => zoomTo(zoom * 1.25)}>
+            +
+          </button>
+          <button type="button" onClick={fit}>
+            Fit
+          </button>
+          {parents.map((name) => (
+            <label key={name}>
+              <input type="checkbox" checked={collapsed.includes(name)} onChange={() => toggle(name)} />
+              Collapse {name}
+            </label>
+          ))}
+          <a href={json} download={`${chart.name}.json`}>
+            Export for Stately
+          </a>
+        </div>
+      </header>
+      <div class="viewport" ref={viewport} onWheel={onWheel}>
+        <svg
+          class="statechart"
+          width={Math.floor(width * zoom)}
+          height={Math.floor(height * zoom)}
+          viewBox={`0 0 ${width} ${height}`}
+          role="img"
+          aria-label={`The ${chart.name} statechart`}
+        >
+          {parts}
+        </svg>
+      </div>
+    </section>
+  );
+}

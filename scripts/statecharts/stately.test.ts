@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import { type AnyStateMachine, createMachine, initialTransition, type StateValue, transition } from "xstate";
+import { lifecycles } from "#machines/index.ts";
+import { describe } from "#machines/lib/describe.ts";
+import { nest } from "#machines/lib/hierarchy.ts";
+import { statelyDefinition } from "./stately.ts";
+
+const leafOf = (value: StateValue | undefined): string | undefined =>
+  typeof value === "object" ? leafOf(Object.values(value)[0]) : value;
+
+test.each(lifecycles)("XState loads the export of $name, which has the same transitions", ({ name, machine }) => {
+  const flat = describe(machine);
+  const nested = nest(machine);
+  const json = JSON.stringify(statelyDefinition(nested, ({ effects }) => effects));
+  const exported: AnyStateMachine = createMachine(JSON.parse(json));
+  expect(leafOf(initialTransition(exported)[0].value)).toBe(flat.initial);
+
+  for (const { id, from, event, guard: trueGuard, to, effects } of flat.transitions) {
+    const guards = Object.fromEntries(flat.transitions.map(({ guard }) => [guard, () => guard === trueGuard]));
+    const parents = nested.states.find((state) => state.name === from)?.parents.filter((each) => each !== name) ?? [];
+    const value = parents.reduceRight<StateValue>((inner, parent) => ({ [parent]: inner }), from);
+    const provided = exported.provide({ guards });
+    const [next, actions] = transition(provided, provided.resolveState({ value, context: {} }), { type: event });
+    expect([leafOf(next.value), actions.map(({ type }) => type)], id).toEqual([to, effects]);
+  }
+});

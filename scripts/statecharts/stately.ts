@@ -1,0 +1,63 @@
+/** Exports a statechart as an XState machine definition in JSON, which Stately's editor and `createMachine` both read. */
+import type { NestedChart, NestedState, NestedTransition } from "#machines/lib/hierarchy.ts";
+
+export interface StatelyTransition {
+  readonly target?: string;
+  readonly guard?: { readonly type: string };
+  readonly actions: readonly { readonly type: string }[];
+  readonly description: string;
+  readonly meta: Pick<NestedTransition, "writers" | "reasons" | "reopens">;
+}
+
+export interface StatelyState {
+  readonly id: string;
+  readonly description: string;
+  readonly tags?: readonly string[];
+  readonly initial?: string;
+  readonly states?: Readonly<Record<string, StatelyState>>;
+  readonly on?: Readonly<Record<string, readonly StatelyTransition[]>>;
+}
+
+/**
+ * JSON cannot contain code, so guards and actions are exported by name. Terminal states get a tag instead of the type `final`,
+ * because some of them still handle events.
+ * @param actionsOf returns the names of a transition's actions
+ */
+export function statelyDefinition(
+  chart: NestedChart,
+  actionsOf: (transition: NestedTransition) => readonly string[],
+): StatelyState {
+  const isRoot = ({ name, kind }: NestedState) => kind === "parent" && name === chart.name;
+  const initialPath = [...(chart.states.find(({ name }) => name === chart.initial)?.parents ?? []), chart.initial];
+
+  const exportTransition = (transition: NestedTransition): StatelyTransition => {
+    const { moves, to, guard, description, writers, reasons, reopens } = transition;
+    return {
+      ...(moves && { target: `#${to}` }),
+      ...(guard !== undefined && { guard: { type: guard } }),
+      actions: actionsOf(transition).map((type) => ({ type })),
+      description,
+      meta: { writers, reasons, reopens },
+    };
+  };
+  const exportState = ({ name, description, kind }: Omit<NestedState, "parents">): StatelyState => {
+    const children = chart.states.filter((state) => !isRoot(state) && (state.parents.at(-1) ?? chart.name) === name);
+    // XState requires an initial child. Transitions always target atomic states, so the choice only matters at the start.
+    const initial = children.find((child) => initialPath.includes(child.name)) ?? children[0];
+    const own = chart.transitions.filter(({ from }) => from === name);
+    const events = [...Map.groupBy(own, ({ event }) => event)];
+    return {
+      id: name,
+      description,
+      ...(kind === "terminal" && { tags: ["terminal"] }),
+      ...(initial !== undefined && {
+        initial: initial.name,
+        states: Object.fromEntries(children.map((child) => [child.name, exportState(child)])),
+      }),
+      ...(own.length > 0 && {
+        on: Object.fromEntries(events.map(([event, branches]) => [event, branches.map(exportTransition)])),
+      }),
+    };
+  };
+  return exportState({ name: chart.name, description: chart.description, kind: "parent" });
+}
