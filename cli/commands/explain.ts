@@ -13,7 +13,7 @@ export const addExplain: AddCommand = (parent, env, end) => {
     .command("explain")
     .summary("explain what an object is waiting for, or what a reason means")
     .description(
-      "If you specify a kind and a name, shows what the object is waiting for, how long it has waited, and who can unblock it. If you specify a status reason, explains what the reason means and what to do. Without arguments, lists all reasons.",
+      "If you specify a kind and a name, shows what the object is waiting for, how long it has waited, who can unblock it, and the history of its phases. If you specify a status reason, explains what the reason means and what to do. Without arguments, lists all reasons.",
     )
     .argument("[KIND|REASON]", "a kind, e.g. run or wfr; or a reason, e.g. NoReadyPods")
     .argument("[NAME]", "name of the object")
