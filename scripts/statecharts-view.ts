@@ -6,7 +6,7 @@ import { Command } from "commander";
 import { collect, type Source } from "./statecharts/explorer/collect.ts";
 import type { ExplorerData, Side } from "./statecharts/explorer/data.ts";
 import { explorerPage } from "./statecharts/explorer/page.ts";
-import { compareStatecharts } from "./statecharts-diff/compare.ts";
+import { compareStatecharts, isRewording } from "./statecharts-diff/compare.ts";
 import { loadRevision, RevisionError } from "./statecharts-diff/revision.ts";
 
 /**
@@ -24,7 +24,12 @@ export async function writeExplorer(root: string, directory: string, ref?: strin
   };
   const before = ref === undefined ? undefined : load("before", ref);
   const after = load("after");
-  const diffs = before === undefined ? [] : compareStatecharts(before.revision.statecharts, after.revision.statecharts);
+  // Marking reworded descriptions too would hide the changes in behavior.
+  const diffs = (
+    before === undefined ? [] : compareStatecharts(before.revision.statecharts, after.revision.statecharts)
+  )
+    .map((diff) => ({ ...diff, changes: diff.changes.filter((change) => !isRewording(change)) }))
+    .filter(({ changes }) => changes.length > 0);
   const data: ExplorerData = {
     ...(before !== undefined && { before: await collect(before, "before", diffs) }),
     after: await collect(after, "after", diffs),

@@ -35,6 +35,8 @@ beforeAll(async () => {
       .replace('target: "Succeeded"', 'target: "Approved"')
       .replace("Succeeded: {", 'Approved: { description: "Text such as </script><!-- stays text." },\nSucceeded: {'),
   );
+  // A reworded description is not marked as a change.
+  edit("machines/session.ts", (text) => text.replace('description: "', 'description: "Reworded. '));
   url = pathToFileURL(await writeExplorer(root, join(root, "out"), "HEAD")).href;
   browser = await startChromium();
   page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
@@ -76,7 +78,14 @@ test("clicking events runs the real machine, with its guards and its context", a
   await textsOf("svg .current .sc-name").toEqual(["Running"]);
   await button("Restart").click();
   await textsOf("output").toEqual(["Pending"]);
-  expect(await button(/^RUNTIME_DELETED/).isDisabled()).toBe(true);
+  expect(await button(/RUNTIME_DELETED/).isDisabled()).toBe(true);
+});
+
+test("a button first sends the event that makes its guard true", async () => {
+  await open("workflow-run");
+  await button("START → Running").click();
+  await button(/^JOBS, then JOBS_SUCCEEDED/).click();
+  await textsOf("aside ol li").toEqual(["START → Running", "JOBS stays in Running", "JOBS_SUCCEEDED → Succeeded"]);
 });
 
 test("an event can be edited, and invalid input is explained", async () => {

@@ -33,6 +33,30 @@ export function replay(
   return outcomes;
 }
 
+/**
+ * Finds sample events that trigger each transition from the current state. If a guard is false, the route can begin with one
+ * event that keeps the state and makes the guard true, such as JOBS before JOBS_SUCCEEDED.
+ * @returns the events to send, by the ID of the flattened transition
+ */
+export function routesFrom(
+  machine: AnyStateMachine,
+  snapshot: AnyMachineSnapshot,
+  samples: readonly AnyEventObject[],
+): ReadonlyMap<string, readonly AnyEventObject[]> {
+  const routes = new Map<string, readonly AnyEventObject[]>();
+  const tryEach = (from: AnyMachineSnapshot, prefix: readonly AnyEventObject[]): Outcome[] => {
+    const outcomes = samples.map((event) => send(machine, from, event));
+    for (const { taken, event } of outcomes) {
+      if (taken !== undefined && !routes.has(taken)) routes.set(taken, [...prefix, event]);
+    }
+    return outcomes;
+  };
+  for (const first of tryEach(snapshot, [])) {
+    if (first.taken !== undefined && first.snapshot.value === snapshot.value) tryEach(first.snapshot, [first.event]);
+  }
+  return routes;
+}
+
 /** Parses an event that the user typed. Returns a message if the text is not an event. */
 export function parseEvent(text: string): AnyEventObject | string {
   try {

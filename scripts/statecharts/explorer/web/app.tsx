@@ -2,7 +2,7 @@ import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { AnyEventObject, AnyMachineSnapshot, AnyStateMachine } from "xstate";
 import type { ChartData, ExplorerData, Location, RevisionData, Side } from "../data.ts";
-import { replay, send } from "../simulate.ts";
+import { replay, routesFrom, send } from "../simulate.ts";
 import { Canvas } from "./canvas.tsx";
 import { Simulator } from "./simulator.tsx";
 import { SourceView } from "./source-view.tsx";
@@ -106,7 +106,8 @@ function Explorer({ name, revision, data, lifecycle }: ExplorerProps) {
           snapshot={snapshot}
           outcomes={outcomes}
           options={options}
-          onActivate={activate}
+          routes={routesFrom(lifecycle.machine, snapshot, data.samples)}
+          onSelect={setSelected}
           onEvents={setEvents}
         />
         <TransitionDetails

@@ -10,12 +10,14 @@ interface Props {
   readonly outcomes: readonly Outcome[];
   /** What would happen to each sample event. */
   readonly options: readonly Outcome[];
-  readonly onActivate: (ids: readonly string[]) => void;
+  /** The events that trigger each transition, by the ID of the flattened transition. */
+  readonly routes: ReadonlyMap<string, readonly AnyEventObject[]>;
+  readonly onSelect: (ids: readonly string[]) => void;
   readonly onEvents: (events: readonly AnyEventObject[]) => void;
 }
 
 /** Sends events to the real machine, and shows its state, its context and the events so far. */
-export function Simulator({ chart, snapshot, outcomes, options, onActivate, onEvents }: Props) {
+export function Simulator({ chart, snapshot, outcomes, options, routes, onSelect, onEvents }: Props) {
   const current = chart.states.find(({ name }) => name === snapshot.value);
   const events = outcomes.map(({ event }) => event);
   const outgoing = chart.transitions.filter(({ from }) => from === current?.name || current?.parents.includes(from));
@@ -27,10 +29,16 @@ export function Simulator({ chart, snapshot, outcomes, options, onActivate, onEv
       <p>{current?.description}</p>
       <div class="controls">
         {outgoing.map(({ id, flatIds, event, guard, moves, to, description }) => {
-          const isEnabled = options.some(({ taken }) => taken !== undefined && flatIds.includes(taken));
-          const title = isEnabled ? description : "No sample event takes this transition in the current context.";
+          const route = flatIds.map((each) => routes.get(each)).find(Boolean) ?? [];
+          const title =
+            route.length > 0 ? description : "No sample event takes this transition in the current context.";
+          const take = () => {
+            onSelect(flatIds);
+            onEvents([...events, ...route]);
+          };
           return (
-            <button key={id} type="button" disabled={!isEnabled} title={title} onClick={() => onActivate(flatIds)}>
+            <button key={id} type="button" disabled={route.length === 0} title={title} onClick={take}>
+              {route.length > 1 && <small>{route[0]?.type}, then </small>}
               {event} {guard !== undefined && <small>[{guard}]</small>} {moves ? `→ ${to}` : "↻"}
             </button>
           );
