@@ -1,4 +1,5 @@
 import { useLocation } from "preact-iso";
+import { timelineOf } from "#api/history/timeline.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { objectPath, runPath, withQuery } from "../model/paths.ts";
@@ -15,7 +16,8 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
   const { query, url, route } = useLocation();
   return (
     <ObjectPage<Run> resource="runs" namespace={namespace} name={name}>
-      {({ metadata, spec, status }) => {
+      {(run) => {
+        const { metadata, spec, status } = run;
         const owner = metadata.labels?.[labels.workflowRun];
         const state = status?.phase ?? "Pending";
         return (
@@ -59,7 +61,7 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
               namespace={namespace}
               name={name}
               version={metadata.resourceVersion}
-              charts={[["Run", { chart: "run", of: metadata.uid ?? name, state, reason: status?.reason }]]}
+              charts={[["Run", { chart: "run", state, timeline: timelineOf("Run", run) }]]}
               commands={[
                 `krt logs ${name} -n ${namespace} --follow`,
                 `krt describe ${name} -n ${namespace}`,

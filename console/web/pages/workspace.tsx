@@ -1,3 +1,4 @@
+import { timelineOf } from "#api/history/timeline.ts";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { useObjects } from "../live/objects.ts";
@@ -20,7 +21,8 @@ interface WorkspacePageProps {
 export function WorkspacePage({ namespace, name }: WorkspacePageProps) {
   return (
     <ObjectPage<PersistentWorkspace> resource="persistentworkspaces" namespace={namespace} name={name}>
-      {({ metadata, spec, status }) => {
+      {(workspace) => {
+        const { metadata, spec, status } = workspace;
         const state = status?.phase ?? "Pending";
         return (
           <>
@@ -48,7 +50,7 @@ export function WorkspacePage({ namespace, name }: WorkspacePageProps) {
               charts={[
                 [
                   "workspace",
-                  { chart: "persistent-workspace", of: metadata.uid ?? name, state, reason: status?.reason },
+                  { chart: "persistent-workspace", state, timeline: timelineOf("PersistentWorkspace", workspace) },
                 ],
               ]}
               commands={[`kubectl get persistentworkspace ${name} -n ${namespace} -o yaml`]}
