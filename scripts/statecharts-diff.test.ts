@@ -256,6 +256,16 @@ test("admits that a refactoring has no example, even if another change alters it
   );
 });
 
+test("does not descend into a machine that an action refers to", () => {
+  const text = reportOn(["volts > volts", "volts > volts && machine.states && [machine]"]);
+  expect(headings(text)).toEqual(["Changed function `isAbove`"]);
+  const guard = load(root)[0]?.transitions.find((each) => each.guard === "isAbove")?.guardCall?.code;
+  expect(Array.from(guard?.uses.values() ?? [], ({ label }) => label)).toEqual([
+    "{ Off: the state light.Off, On: the state light.On, Broken: the state light.Broken }",
+    "the light statechart",
+  ]);
+});
+
 test("draws only the neighborhood of a change", () => {
   const drawing = /```mermaid\n([^`]*)/.exec(reportOn(['actions: "click", ', ""]))?.[1];
   expect(drawing?.match(/(?<=")[^"|]+(?="[|)\]])/g)).toEqual(["On", "Off", "~ PRESS", "PRESS"]);

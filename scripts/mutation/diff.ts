@@ -76,7 +76,9 @@ function judge(originals: readonly Statechart[], load: () => Statechart[]): Resu
   let mutated: Statechart[];
   try {
     mutated = load();
-  } catch {
+  } catch (error) {
+    // A mutant is always valid code, so this would be a bug in this tool.
+    if (error instanceof SyntaxError) throw error;
     // The diff command fails with this error, so the reviewer cannot overlook the mutant.
     return "fails to load";
   }

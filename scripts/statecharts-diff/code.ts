@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { inspect } from "node:util";
-import { StateMachine } from "xstate";
+import { StateMachine, StateNode } from "xstate";
 import { type Closure, closureOf } from "./closure.ts";
 import { analyzeFunction, type FunctionSyntax } from "./syntax.ts";
 
@@ -113,6 +113,7 @@ export class CodeReader {
     }
     // An action can drive another statechart, whose changes are reported under its own name.
     if (value instanceof StateMachine) return `the ${value.id} statechart`;
+    if (value instanceof StateNode) return `the state ${value.id}`;
     if (parents.includes(value)) return "(circular)";
     const print = (item: unknown, key: string | number) =>
       this.#print(item, path === "" ? `${key}` : `${path}.${key}`, uses, [...parents, value]);

@@ -117,7 +117,7 @@ function usersOf({ transitions, code }: Change): string {
 
 function codeDiff({ before, after }: CodeChange): string[] {
   const newlyUsed = [...after.uses]
-    .filter(([name, { source }]) => !before.uses.has(name) && source !== undefined)
+    .filter(([name, { source }]) => !before.uses.has(name) && source !== undefined && after.source !== undefined)
     .map(([name, { source }]) => `${inlineCode(name)} (${inlineCode(source ? location(source) : "")})`);
   return [
     lineDiff(before.lines, after.lines),

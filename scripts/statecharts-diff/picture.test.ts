@@ -1,0 +1,21 @@
+// @vitest-environment jsdom
+// Mermaid needs a DOM to sanitize labels.
+import mermaid from "mermaid";
+import { expect, test } from "vitest";
+import { lifecycle } from "#machines/index.ts";
+import { CodeReader } from "./code.ts";
+import { compareStatecharts } from "./compare.ts";
+import { picture } from "./picture.ts";
+import { readStatechart } from "./statechart.ts";
+
+test("Mermaid can parse added, removed and changed parts, and names with special characters", async () => {
+  const samples = { starts: [], events: [], essence: () => undefined };
+  const reader = new CodeReader(import.meta.dirname);
+  const read = (name: string) => readStatechart("example", lifecycle(name).machine, samples, reader);
+  const gate = read("step-gate");
+  const transitions = gate.transitions.map((each) => ({ ...each, guard: 'a "b" <c> | #d', reopens: true }));
+  const [diff] = compareStatecharts([read("step")], [{ ...gate, transitions }]);
+  const text = (diff && picture(diff)) ?? "";
+  for (const sign of ['"+ ', '"− ', '"~ ']) expect(text).toContain(sign);
+  await expect(mermaid.parse(text)).resolves.toMatchObject({ diagramType: "flowchart-v2" });
+});
