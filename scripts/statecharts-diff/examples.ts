@@ -89,12 +89,15 @@ export function* differences(before: Statechart, after: Statechart): Generator<D
     ...after.events,
     ...before.events.filter((old) => !after.events.some(({ type }) => type === old.type)),
   ];
-  const agreed: Position[] = [];
-  const diverged: Position[] = [];
+  // In the order of preference: from the initial snapshot, from another start, and after an earlier difference.
+  const queues: Position[][] = [[], [], []];
   const seen = new Set<string>();
   const enqueue = (position: Position) => {
-    const key = [position.hadDiverged, keyOf(before, position.before), keyOf(after, position.after)].join();
-    if (seen.size < seen.add(key).size) (position.hadDiverged ? diverged : agreed).push(position);
+    const rank = position.hadDiverged ? 2 : Number(position.start !== after.starts[0]);
+    const key = [rank, keyOf(before, position.before), keyOf(after, position.after)].join();
+    if (seen.has(key)) return;
+    seen.add(key);
+    queues[rank]?.push(position);
   };
   for (const [index, start] of after.starts.entries()) {
     const old = index === 0 ? before.starts[0] : translate(start, before);
@@ -105,7 +108,7 @@ export function* differences(before: Statechart, after: Statechart): Generator<D
     enqueue({ ...position, hadDiverged: keys.length > 0 });
   }
   let tried = 0;
-  for (const queue of [agreed, diverged]) {
+  for (const queue of queues) {
     for (const from of queue) {
       for (const event of events) {
         if (tried === maxSequences) return tried;
