@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
 import { readText } from "../read-file.ts";
@@ -60,7 +60,9 @@ export async function buildPage(): Promise<BuiltPage> {
 /** Reads a file, and replaces each CSS `@import` in it with the file that the import names. */
 async function readWithImports(name: string): Promise<string> {
   const parts = (await readText(join(web, name))).split(/^@import "(.+)";$/m);
-  return (await Promise.all(parts.map((part, at) => (at % 2 === 1 ? readText(join(web, part)) : part)))).join("");
+  return (
+    await Promise.all(parts.map((part, at) => (at % 2 === 1 ? readWithImports(join(dirname(name), part)) : part)))
+  ).join("");
 }
 
 /** Browsers cache these files forever, so their names change with their contents. */

@@ -12,7 +12,9 @@ const axe = await readFile(createRequire(import.meta.url).resolve("axe-core/axe.
 
 beforeAll(async () => {
   world = await ConsoleWorld.start();
-  const say = { "runs-on": "bash", steps: [{ name: "say", run: "echo out; echo err >&2; exit 1" }] };
+  const script =
+    "echo ::group::a; echo ::warning::b; echo ::error::c; echo err >&2; echo '# d' >$GITHUB_STEP_SUMMARY; exit 1";
+  const say = { "runs-on": "bash", steps: [{ name: "say", run: script }] };
   const ask = { "runs-on": "bash", steps: [{ name: "ask", suspend: { message: "Go on?", outputs: { why: {} } } }] };
   const inputs = { version: { required: true }, dry: { type: "boolean" as const } };
   await world.cluster.create(workflows, { metadata: { name: "release", namespace }, spec: { inputs, jobs: { say } } });
@@ -25,6 +27,7 @@ afterAll(() => world.stop());
 const views = {
   "a list": "/ns/default/workflowruns",
   "a run that failed": "/ns/default/workflowruns/failed?show=workflow+run",
+  "the log of a step": "/ns/default/workflowruns/failed/say?line=2",
   "a gate": "/ns/default/workflowruns/asks",
   "the form of a Workflow": "/ns/default/workflows/release?show=yaml",
   "a Runtime": "/ns/default/runtimes/bash?show=commands",

@@ -21,11 +21,13 @@ test("a run appears in the list, and its page changes as it goes on", async () =
   const jobs = { one: job("wait", untilThere(flag)), two: { ...job("say", "echo second"), needs: ["one"] } };
   await world.cluster.create(workflowRuns, workflowRun("live", jobs));
   await page.getByRole("link", { name: "live", exact: true }).click();
+  const sidebar = page.getByRole("navigation", { name: "Jobs" });
+  await sidebar.getByRole("link", { name: /^Running one/ }).click();
   await page.getByRole("log").getByText("begun").waitFor();
-  await page.getByRole("navigation", { name: "Jobs" }).getByRole("img", { name: "Waiting" }).waitFor();
+  await sidebar.getByRole("img", { name: "Waiting" }).waitFor();
   await world.cluster.create(runs, bashRun("flag", `touch ${flag}`));
   await page.getByText("2/2 jobs").waitFor();
-  await page.getByRole("link", { name: /^Succeeded two/ }).click();
+  await sidebar.getByRole("link", { name: /^Succeeded two/ }).click();
   await page.getByRole("log").getByText("second").waitFor();
   expect(new URL(page.url()).pathname).toBe("/ns/default/workflowruns/live/two");
   await page.context().close();
@@ -39,7 +41,7 @@ test("a gate is answered with its values", async () => {
   ];
   await world.cluster.create(workflowRuns, workflowRun("gate", { ship: { "runs-on": "bash", steps } }));
   const page = await world.open("/ns/default/workflowruns/gate");
-  const gate = page.getByRole("form", { name: "Gate ask" });
+  const gate = page.getByRole("region", { name: "Gate ship › ask" });
   await gate.getByLabel("where").selectOption("production");
   await gate.getByLabel("note").fill("now");
   await gate.getByRole("button", { name: "Resume" }).click();
@@ -56,6 +58,8 @@ test("an action tells what it will do before, and what became of it", async () =
   await dialog.getByLabel("Reason").fill("too late");
   await dialog.getByRole("button", { name: "Stop" }).click();
   await page.getByRole("button", { name: "Retry" }).waitFor();
+  expect(await page.locator(".facts .phase").textContent()).toMatch(/Stopped$/);
+  expect(await page.locator("main").textContent()).not.toContain("Failed");
   const { status } = await world.cluster.get(workflowRuns, "stopped");
   expect(status).toMatchObject({ phase: "Failed", message: expect.stringContaining("too late") });
   await page.context().close();

@@ -38,9 +38,11 @@ export class ConsoleWorld {
       const isOfNetwork = message.text().startsWith("Failed to load resource") || message.text().includes("WebSocket");
       if (message.type() === "error" && !isOfNetwork) this.complaints.push(message.text());
     });
-    await page.goto(this.console.link);
-    await page.getByRole("heading", { name: "Workflow runs" }).waitFor();
-    if (path !== "/") await page.goto(new URL(path, this.console.link).href);
+    const url = new URL(path, this.console.link);
+    url.hash = new URL(this.console.link).hash;
+    await page.goto(url.href);
+    await page.getByRole("main").waitFor();
+    await page.getByRole("navigation", { name: "Views" }).waitFor();
     return page;
   }
 

@@ -1,10 +1,13 @@
+import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
 import type { PlannedJob, PlannedStep } from "#console/protocol.ts";
 
 /** A step as the page lists it. The list includes the steps of Actions. */
 export interface ShownStep extends Omit<StepStatus, "steps"> {
   /** Tells it apart in its job: `build`, or `build/compile` in the Action that `build` uses. */
   readonly path: string;
+  readonly title: string;
   readonly chart: PlannedStep["chart"];
   readonly answers?: PlannedStep["answers"];
 }
@@ -15,11 +18,40 @@ export function shownSteps(job: JobStatus | undefined, planned: PlannedJob | und
   const steps: readonly StepStatus[] =
     job?.steps ?? [...plans.keys()].map((name) => ({ name, phase: "Waiting" as const }));
   return steps.flatMap(({ steps: inner = [], ...step }) => {
-    const { chart = "step", answers } = plans.get(step.name) ?? {};
+    const { chart = "step", answers, title = step.name } = plans.get(step.name) ?? {};
     return [
-      { ...step, path: step.name, chart, ...(answers !== undefined && { answers }) },
-      ...inner.map((one) => ({ ...one, path: `${step.name}/${one.name}`, chart: "step" as const })),
+      { ...step, path: step.name, title, chart, ...(answers !== undefined && { answers }) },
+      ...inner.map((one) => ({ ...one, path: `${step.name}/${one.name}`, title: one.name, chart: "step" as const })),
     ];
+  });
+}
+
+const endedAs: Readonly<Record<string, StepStatus["phase"]>> = {
+  Succeeded: "Succeeded",
+  Failed: "Failed",
+  Timeout: "Failed",
+};
+
+/** Reconstructs the steps of an earlier attempt from their Runs, because the status has only the steps of the latest attempt. */
+export function stepsOfRuns(runs: readonly Run[], planned: PlannedJob | undefined): readonly ShownStep[] {
+  const startOf = ({ status, metadata }: Run) => status?.startTime ?? metadata.creationTimestamp ?? "";
+  const nameOf = ({ metadata }: Run) => metadata.labels?.[labels.step] ?? metadata.name;
+  const sorted = runs.toSorted((a, b) => startOf(a).localeCompare(startOf(b)));
+  return sorted.map((run) => {
+    const name = nameOf(run);
+    const { title = name, chart } = planned?.steps.find((step) => step.name === name) ?? {};
+    // All Runs of an Action are labeled with the step that uses it, so they are numbered.
+    const part =
+      chart === "step-action" ? sorted.filter((other) => nameOf(other) === name).indexOf(run) + 1 : undefined;
+    return {
+      ...run.status,
+      name,
+      path: part === undefined ? name : `${name}/${part}`,
+      title: part === undefined ? title : `${title} (${part})`,
+      chart: "step",
+      phase: endedAs[run.status?.phase ?? ""] ?? "Cancelled",
+      runName: run.metadata.name,
+    };
   });
 }
 

@@ -1,9 +1,15 @@
-import type { WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
+import type { WorkflowActionSpec, WorkflowActionVerb } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { rerunParameters } from "#sdk/workflows/rerun.ts";
+import type { JobNode } from "./job-tree.ts";
 
+/** A WorkflowAction that the page offers. */
 export interface Verb {
+  /** The text of the button. */
+  readonly label: string;
   readonly action: WorkflowActionVerb;
+  readonly parameters?: Pick<WorkflowActionSpec, "stop" | "retry">;
   /** What it will do. */
   readonly meaning: string;
   /** Whether it ends work. */
@@ -11,31 +17,70 @@ export interface Verb {
 }
 
 const suspend: Verb = {
+  label: "Suspend",
   action: "Suspend",
   meaning: "Running steps continue, but no new steps start until you resume the run.",
 };
-const resume: Verb = { action: "Resume", meaning: "The run continues, and all waiting gates open." };
+const resume: Verb = { label: "Resume", action: "Resume", meaning: "The run continues, and all waiting gates open." };
 const stop: Verb = {
+  label: "Stop",
   action: "Stop",
   meaning: "Running steps are cancelled and the remaining steps do not start. Cleanup jobs and steps still run.",
   ends: true,
 };
 const terminate: Verb = {
+  label: "Terminate",
   action: "Terminate",
   meaning: "All steps are cancelled immediately, and no cleanup jobs or steps run.",
   ends: true,
 };
 const retry: Verb = {
+  label: "Retry",
   action: "Retry",
   meaning: "Jobs that failed, were cancelled or never ran get another attempt, as do the jobs that depend on them.",
 };
+const rerunAll: Verb = {
+  label: "Re-run all jobs",
+  action: "Retry",
+  parameters: { retry: rerunParameters() },
+  meaning: "All jobs run again with the same inputs, including the jobs that succeeded.",
+};
+
+/** Returns the name of the WorkflowRun that called this run. */
+export const parentOf = ({ metadata }: WorkflowRun): string | undefined =>
+  metadata.ownerReferences?.find(({ kind, controller }) => controller === true && kind === "WorkflowRun")?.name;
+
+/** The controller rejects a Retry of a called run, and of a run that never started. */
+const canRetry = (run: WorkflowRun) =>
+  hasEnded(run.status?.phase) && run.status?.jobs !== undefined && parentOf(run) === undefined;
 
 /** What can be done with a run now; the most likely first. */
-export function verbsFor({ status }: WorkflowRun): readonly Verb[] {
-  const phase = status?.phase ?? "Pending";
-  if (phase === "Failed") return [retry];
+export function verbsFor(run: WorkflowRun): readonly Verb[] {
+  const { phase = "Pending", suspended = false } = run.status ?? {};
+  if (canRetry(run)) return phase === "Failed" ? [retry, rerunAll] : [rerunAll];
   if (hasEnded(phase)) return [];
   if (phase === "Stopping") return [terminate];
-  const isWaiting = status?.suspended === true || phase === "Suspended";
-  return isWaiting ? [resume, stop, terminate] : [suspend, stop, terminate];
+  // A run that only waits at a gate is resumed with the gate's form.
+  return [suspended ? resume : suspend, stop, terminate];
 }
+
+/** Returns the action that runs one job again. A job of a called Workflow can only run again with the job that called it. */
+export function rerunVerb(run: WorkflowRun, { path, id }: JobNode): Verb | undefined {
+  if (!canRetry(run)) return undefined;
+  const [top = id] = path.split("/");
+  const subject = top === path ? `The job ${id}` : `This job is part of the job ${top}. That whole job`;
+  return {
+    label: top === path ? "Re-run job" : `Re-run ${top}`,
+    action: "Retry",
+    parameters: { retry: rerunParameters(top) },
+    meaning: `${subject} runs again with the same inputs, as do the jobs that depend on it.`,
+  };
+}
+
+export const rejectVerb = (nodeFieldSelector: string): Verb => ({
+  label: "Reject",
+  action: "Stop",
+  parameters: { stop: { nodeFieldSelector } },
+  meaning: "The gate fails, and so does its job. Other jobs continue, unless they depend on this job.",
+  ends: true,
+});

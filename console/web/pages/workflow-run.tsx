@@ -1,25 +1,30 @@
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
-import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { annotations } from "#api/labels.ts";
-import { isUnconfirmed } from "#api/workflow-phases.ts";
-import type { PlannedJob } from "#console/protocol.ts";
-import { lackOf } from "#sdk/workflows/tree-model.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { timelineOf } from "#api/history/timeline.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { hasEnded } from "#api/workflow-phases.ts";
+import { failuresOf } from "#sdk/workflows/failures.ts";
+import { type LiveFamily, useFamily } from "../live/family.ts";
+import { useReports } from "../live/reports.ts";
+import { usePermissions } from "../live/rights.ts";
 import { jobsOf, layOutJobs } from "../model/job-graph.ts";
-import { listPath, objectPath, runPath, withQuery } from "../model/paths.ts";
-import { chosenStep, type ShownStep, shownSteps } from "../model/steps.ts";
-import { Actions } from "../parts/actions.tsx";
+import { flatten, type JobNode, jobTree, planKey } from "../model/job-tree.ts";
+import { runPath, withQuery } from "../model/paths.ts";
+import { linksOf, pinsIn } from "../model/run-links.ts";
+import { chosenStep, type ShownStep } from "../model/steps.ts";
 import type { ChartProps } from "../parts/chart.tsx";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
-import { Gate } from "../parts/gate.tsx";
-import { JobGraph, valuesOf } from "../parts/job-graph.tsx";
-import { LogView } from "../parts/log-view.tsx";
+import { ErrorMessage } from "../parts/error-message.tsx";
+import { Failures } from "../parts/failures.tsx";
+import { Gates } from "../parts/gate.tsx";
+import { JobGraph } from "../parts/job-graph.tsx";
+import { JobList } from "../parts/job-list.tsx";
+import { JobPane } from "../parts/job-pane.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
-import { Phase, PhaseSign } from "../parts/phase.tsx";
-import { Ago, Duration } from "../parts/time.tsx";
+import { RunHead } from "../parts/run-head.tsx";
+import { type FinishedStep, StepReports } from "../parts/step-reports.tsx";
+import { Timeline } from "../parts/timeline.tsx";
 import { Artifacts, Outputs } from "../parts/values.tsx";
-import { Why } from "../parts/why.tsx";
 
 interface WorkflowRunPageProps {
   readonly namespace: string;
@@ -28,57 +33,114 @@ interface WorkflowRunPageProps {
   readonly step?: string;
 }
 
-/** One WorkflowRun, live: its jobs as a graph, the steps of one of them, and their logs. */
+/** One WorkflowRun, live: its failures and waiting gates, followed by an overview or by one of its jobs. */
 export function WorkflowRunPage(props: WorkflowRunPageProps) {
   const { namespace, name } = props;
   return (
     <ObjectPage<WorkflowRun> resource="workflowruns" namespace={namespace} name={name}>
-      {(run) => <Whole key={run.metadata.uid} run={run} {...props} />}
+      {(run) => <RunDetails key={run.metadata.uid} run={run} {...props} />}
     </ObjectPage>
   );
 }
 
-const noJobs: Readonly<Record<string, JobStatus>> = {};
+/** The number of logs that the page has the server read without asking the user. */
+const maxLogsRead = 100;
 
-function Whole({ run, namespace, name, job, step }: WorkflowRunPageProps & { readonly run: WorkflowRun }) {
-  const { metadata, status } = run;
-  const plan = usePlan(namespace, name);
-  const planned = plan ?? [];
-  const statuses = status?.jobs ?? noJobs;
-  const jobs = useMemo(() => jobsOf(planned, statuses), [plan, statuses]);
-  const graph = useMemo(() => layOutJobs(jobs, planned), [jobs, plan]);
-  const selected = job ?? mostInteresting(statuses) ?? jobs[0]?.id;
-  const current = selected === undefined ? undefined : statuses[selected];
-  const planOf = planned.find(({ id }) => id === selected || selected?.startsWith(`${id}.`));
-  const steps = shownSteps(current, planOf);
-  const chosen = chosenStep(steps, step);
-  const uid = metadata.uid ?? name;
-  const state = status?.phase ?? "Pending";
-  const charts: [string, ChartProps][] = [
-    ["workflow run", { chart: "workflow-run", of: uid, state, reason: status?.reason }],
-  ];
-  if (selected !== undefined && current !== undefined) {
-    const { phase, reason } = current;
-    charts.push([`job ${selected}`, { chart: chartOfJob(current), of: `${uid} ${selected}`, state: phase, reason }]);
-    if (chosen !== undefined) {
-      const of = `${uid} ${selected} ${chosen.path}`;
-      charts.push([`step ${chosen.path}`, { chart: chosen.chart, of, state: chosen.phase, reason: chosen.reason }]);
-    }
-  }
+function RunDetails({
+  run,
+  namespace,
+  name,
+  job: jobPath,
+  step: stepPath,
+}: WorkflowRunPageProps & { readonly run: WorkflowRun }) {
+  const { query, url, route } = useLocation();
+  const { act: mayAct } = usePermissions(namespace);
+  const family = useFamily(run, query.attempt === undefined ? undefined : jobPath?.split("/").at(-1));
+  const links = linksOf(run);
+  const latest = useMemo(() => jobTree(run, family), [family]);
+  const shown = useMemo(
+    () => (query.attempt === undefined ? latest : jobTree(run, family, pinsIn(jobPath, query.attempt))),
+    [latest, jobPath, query.attempt],
+  );
+  const jobs = flatten(latest);
+  const job = selectedJob(shown, jobPath, query.view);
+  const step =
+    job?.steps.find(({ runName }) => runName !== undefined && runName === query.run) ??
+    chosenStep(job?.steps ?? [], stepPath);
+
+  // Without the called runs, their failures would show the nested messages of the calling jobs for a moment.
+  const failures = useMemo(
+    () => failuresOf(run, family.called).filter(({ steps }) => steps.length > 0 || family.isLoaded),
+    [family],
+  );
+  const [limit, setLimit] = useState(maxLogsRead);
+  const finished = finishedSteps(job === undefined ? jobs : [job]).filter(
+    (one) => job === undefined || one.step === step,
+  );
+  const logs = [failures, finished].flatMap((list) => list.slice(0, limit).flatMap(({ log }) => log ?? []));
+  const reports = useReports(namespace, logs);
+
+  const hasGates = jobs.some(({ steps }) => steps.some(({ phase }) => phase === "Suspended"));
+  const { reason, suspended } = run.status ?? {};
+  const isFailureListed = reason === "JobFailed" && (failures.length > 0 || !family.isLoaded);
+  const showLatestAttempt = () =>
+    route(withQuery(url, { attempt: undefined, try: undefined, run: undefined, line: undefined }), true);
+  const [revisits, setRevisits] = useState(0);
+  const navigate = (href: string) => {
+    // A link to the line that is already selected opens the log again, so that the line comes back into view.
+    if (href === url && query.line !== undefined) setRevisits(revisits + 1);
+    if (href === url) return;
+    // The router scrolls to the top whenever it pushes a new path itself.
+    history.pushState(null, "", href);
+    route(href, true);
+  };
   return (
-    <>
-      <Head run={run} />
-      {/* Without the plan the jobs would stand elsewhere for a moment. */}
-      {plan !== undefined && <JobGraph graph={graph} selected={selected} href={(id) => runPath(namespace, name, id)} />}
-      {selected !== undefined && (
-        <JobPanel namespace={namespace} name={name} id={selected} job={current} steps={steps} chosen={chosen} />
-      )}
-      <Outputs of={status?.outputs} />
+    <div class="run-page" onClickCapture={(event) => interceptLink(event, runPath(namespace, name), navigate)}>
+      <RunHead
+        run={run}
+        inputs={family.inputs}
+        mayAct={mayAct}
+        isExplained={isFailureListed || (hasGates && suspended !== true)}
+        onAction={showLatestAttempt}
+      />
+      {family.error !== undefined && <ErrorMessage error={family.error} />}
+      <Gates jobs={jobs} mayAct={mayAct} />
+      <Failures failures={failures} jobs={jobs} reports={reports} links={links} />
+      <div class="run-body">
+        <JobList jobs={shown} selected={job} step={step} links={links} />
+        {job !== undefined ? (
+          <JobPane
+            key={revisits}
+            run={run}
+            job={job}
+            step={step}
+            summary={reports(finished[0]?.log)?.value?.summary}
+            isLoading={!family.isLoaded || family.stepRuns === undefined}
+            links={links}
+            mayAct={mayAct}
+            onAction={showLatestAttempt}
+          />
+        ) : (
+          <div class="overview-pane">
+            {jobPath !== undefined && family.isLoaded && <p class="notice">This run has no job "{jobPath}".</p>}
+            <Graph run={run} family={family} />
+            <Timeline run={run} jobs={latest} links={links} />
+            <StepReports
+              steps={finished}
+              limit={limit}
+              onReadAll={() => setLimit(Number.POSITIVE_INFINITY)}
+              reports={reports}
+              links={links}
+            />
+          </div>
+        )}
+      </div>
+      {(job === undefined || jobPath === undefined) && <Outputs of={run.status?.outputs} />}
       <Artifacts
         resource="workflowruns"
         namespace={namespace}
         name={name}
-        artifacts={Object.entries(statuses).flatMap(([id, { artifacts = {} }]) =>
+        artifacts={Object.entries(run.status?.jobs ?? {}).flatMap(([id, { artifacts = {} }]) =>
           Object.entries(artifacts).map(([artifact, ref]) => [`${id}/${artifact}`, ref] as const),
         )}
       />
@@ -86,145 +148,65 @@ function Whole({ run, namespace, name, job, step }: WorkflowRunPageProps & { rea
         resource="workflowruns"
         namespace={namespace}
         name={name}
-        version={metadata.resourceVersion}
-        charts={charts}
+        version={run.metadata.resourceVersion}
+        charts={chartsOf(run, job, step)}
         commands={[
           `krt workflow watch ${name} -n ${namespace}`,
           `krt logs workflowrun/${name} -n ${namespace} --follow`,
           `kubectl get workflowrun ${name} -n ${namespace} -o yaml`,
         ]}
       />
-    </>
+    </div>
   );
 }
 
-const chartOfJob = ({ instances, workflowRunName }: JobStatus) =>
-  instances !== undefined ? "job-matrix" : workflowRunName !== undefined ? "job-workflow" : "job";
+/** Returns the job that the URL names. A run with only one job opens at that job, because its overview adds little. */
+function selectedJob(
+  tree: readonly JobNode[],
+  path: string | undefined,
+  view: string | undefined,
+): JobNode | undefined {
+  const all = flatten(tree);
+  if (path !== undefined) return all.find((job) => job.path === path);
+  return all.length === 1 && view !== "overview" ? all[0] : undefined;
+}
 
-function Head({ run }: { readonly run: WorkflowRun }) {
-  const { metadata, spec, status } = run;
-  const lack = lackOf(run);
-  const actor = metadata.annotations?.[annotations.actor];
-  return (
-    <header class="head">
-      <div>
-        <h1>{metadata.name}</h1>
-        <p class="facts">
-          <Phase phase={status?.phase ?? "Pending"} />
-          <Duration of={status} />
-          {status?.progress !== undefined && <span>{status.progress} jobs</span>}
-          {(status?.attempt ?? 1) > 1 && <span>attempt {status?.attempt}</span>}
-          {spec.workflowRef !== undefined && (
-            <span>
-              Workflow{" "}
-              <a href={objectPath("workflows", metadata.namespace, spec.workflowRef.name)}>{spec.workflowRef.name}</a>
-            </span>
-          )}
-          <span>
-            started <Ago time={metadata.creationTimestamp} />
-          </span>
-          <a href={withQuery(listPath(metadata.namespace, "runs"), { q: metadata.name })}>view all Runs</a>
-          {actor !== undefined && <span>last action by {actor}</span>}
-        </p>
-      </div>
-      <Actions run={run} />
-      <Why of={status} />
-      {lack !== undefined && <p class="notice">Waiting: {lack.message}</p>}
-    </header>
+const finishedSteps = (jobs: readonly JobNode[]): FinishedStep[] =>
+  jobs.flatMap((job) =>
+    job.steps.flatMap((step) => {
+      const { runName, attempt = 1, phase, startTime } = step;
+      const hasLog = runName !== undefined && startTime !== undefined && hasEnded(phase);
+      return hasLog ? [{ job, step, log: { runName, attempt } }] : [];
+    }),
   );
+
+/** Takes clicks on links inside the run away from the router. */
+function interceptLink(event: MouseEvent, base: string, navigate: (href: string) => void): void {
+  const href = (event.target as Element).closest("a")?.getAttribute("href") ?? "";
+  const isInside = href.startsWith(`${base}/`) || href.startsWith(`${base}?`);
+  if (!isInside || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+  event.preventDefault();
+  event.stopPropagation();
+  navigate(href);
 }
 
-interface JobProps {
-  readonly namespace: string;
-  readonly name: string;
-  readonly id: string;
-  readonly job: JobStatus | undefined;
-  readonly steps: readonly ShownStep[];
-  readonly chosen: ShownStep | undefined;
+function Graph({ run, family }: { readonly run: WorkflowRun; readonly family: LiveFamily }) {
+  const { namespace = "", name } = run.metadata;
+  const planned = family.plans.get(planKey(run)) ?? [];
+  const graph = useMemo(() => layOutJobs(jobsOf(planned, run.status?.jobs ?? {}), planned), [family]);
+  // Without the plan the jobs would appear in other positions for a moment.
+  if (graph.jobs.length === 0 || (planned.length === 0 && !family.isLoaded)) return null;
+  return <JobGraph graph={graph} selected={undefined} href={(id) => runPath(namespace, name, id)} />;
 }
 
-function JobPanel({ namespace, name, id, job, steps, chosen }: JobProps) {
-  const { query, url, route } = useLocation();
-  const line = /^\d+$/.test(query.line ?? "") ? Number(query.line) : undefined;
-  return (
-    <section class="job-panel" aria-label={`Job ${id}`}>
-      <div class="steps">
-        <h2>
-          {id} <small>{valuesOf(job?.matrix)}</small>
-        </h2>
-        {/* What a step tells is not told twice. */}
-        {job !== undefined && job.phase !== "Succeeded" && !steps.some(({ message }) => message) && (
-          <p class="why">{[job.reason, job.message].filter(Boolean).join(": ")}</p>
-        )}
-        {job?.workflowRunName !== undefined && (
-          <p>
-            This job is the WorkflowRun <a href={runPath(namespace, job.workflowRunName)}>{job.workflowRunName}</a>.
-          </p>
-        )}
-        <ol>
-          {steps.map((one) => (
-            <li key={one.path} class={one.path === one.name ? "" : "inner"}>
-              <a
-                href={runPath(namespace, name, id, one.path)}
-                {...(one === chosen && { "aria-current": "step" as const })}
-              >
-                <PhaseSign phase={one.phase} />
-                <span class="name">{one.name}</span>
-                <Duration of={one} />
-              </a>
-              {one.phase !== "Succeeded" && one.message !== undefined && <p class="why">{one.message}</p>}
-            </li>
-          ))}
-        </ol>
-      </div>
-      <div class="beside">
-        {chosen?.phase === "Suspended" && (
-          <Gate
-            key={`${id} ${chosen.name}`}
-            namespace={namespace}
-            name={name}
-            job={id}
-            step={chosen}
-            answers={chosen.answers}
-          />
-        )}
-        {chosen?.runName !== undefined && !isUnconfirmed(chosen) && (
-          <LogView
-            key={`${chosen.runName} ${chosen.attempt}`}
-            topic={{ namespace, name: chosen.runName }}
-            line={line}
-            onLine={(number) => route(withQuery(url, { line: String(number) }), true)}
-          />
-        )}
-        {chosen?.runName === undefined && chosen?.phase !== "Suspended" && (
-          <p class="dim empty card">{chosen === undefined ? "Nothing has run yet." : `${chosen.name} has no log.`}</p>
-        )}
-        <Outputs of={chosen?.outputs} />
-      </div>
-    </section>
-  );
-}
+const jobCharts = { steps: "job", matrix: "job-matrix", workflow: "job-workflow" } as const;
 
-/** The job that people come for: what has failed, else what goes on. */
-function mostInteresting(jobs: Readonly<Record<string, JobStatus>>): string | undefined {
-  const all = Object.entries(jobs).filter(([, { instances }]) => instances === undefined);
-  const first = (phase: JobStatus["phase"]) => all.find(([, job]) => job.phase === phase)?.[0];
-  return first("Failed") ?? first("Suspended") ?? first("Running") ?? first("Stopping");
-}
-
-/** What the run was defined as; undefined until it is known. */
-function usePlan(namespace: string, name: string): readonly PlannedJob[] | undefined {
-  const [plan, setPlan] = useState<readonly PlannedJob[]>();
-  useEffect(() => {
-    let isOver = false;
-    ask<PlannedJob[]>("GET", pathTo("plan", namespace, name)).then(
-      (jobs) => !isOver && setPlan(jobs),
-      // Without it the graph has no arrows; everything else is in the run.
-      () => !isOver && setPlan([]),
-    );
-    return () => {
-      isOver = true;
-    };
-  }, [namespace, name]);
-  return plan;
+function chartsOf(run: WorkflowRun, job?: JobNode, step?: ShownStep): [string, ChartProps][] {
+  const timeline = timelineOf("WorkflowRun", run);
+  const charts: [string, ChartProps][] = [
+    ["workflow run", { chart: "workflow-run", state: run.status?.phase ?? "Pending", timeline }],
+  ];
+  if (job !== undefined) charts.push([`job ${job.id}`, { chart: jobCharts[job.kind], state: job.status.phase }]);
+  if (step !== undefined) charts.push([`step ${step.path}`, { chart: step.chart, state: step.phase }]);
+  return charts;
 }

@@ -3,6 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
 import type { Watchable } from "#console/protocol.ts";
 import { ask, pathTo } from "../browser/api.ts";
+import { useRovingFocus } from "../browser/roving-focus.ts";
 import { withQuery } from "../model/paths.ts";
 import { Chart, type ChartProps } from "./chart.tsx";
 
@@ -35,7 +36,7 @@ export function DetailTabs({ resource, namespace, name, version, charts, command
   );
   return (
     <section class="behind" id="behind">
-      <nav aria-label="Details">
+      <nav aria-label="Details" {...useRovingFocus()}>
         {charts.map(([of]) => tab(of, `Statechart of the ${of}`))}
         {tab("yaml", "YAML")}
         {tab("commands", "Commands")}

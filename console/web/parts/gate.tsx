@@ -1,35 +1,54 @@
-import { useState } from "preact/hooks";
+import { useId, useState } from "preact/hooks";
 import { errorMessage } from "#api/error-message.ts";
-import type { PlannedStep } from "#console/protocol.ts";
 import { ask, pathTo } from "../browser/api.ts";
-import { usePermissions } from "../live/rights.ts";
+import type { JobNode } from "../model/job-tree.ts";
 import type { ShownStep } from "../model/steps.ts";
+import { rejectVerb } from "../model/verbs.ts";
+import { Actions } from "./actions.tsx";
 import { Field } from "./field.tsx";
 import { At } from "./time.tsx";
 
-interface Props {
-  readonly namespace: string;
-  readonly name: string;
-  readonly job: string;
-  readonly step: ShownStep;
-  readonly answers: PlannedStep["answers"];
+/** More gates than this are folded, so that a matrix of gates does not fill the page. */
+const maxUnfolded = 4;
+
+/** The gates that are waiting anywhere in a run, including those in called Workflows. */
+export function Gates({ jobs, mayAct }: { readonly jobs: readonly JobNode[]; readonly mayAct: boolean }) {
+  const gates = jobs.flatMap((job) =>
+    job.steps
+      .filter(({ phase }) => phase === "Suspended")
+      .map((step) => <Gate key={`${job.path} ${job.attempts} ${step.path}`} job={job} step={step} mayAct={mayAct} />),
+  );
+  if (gates.length === 0) return null;
+  return (
+    <section aria-label="Waiting gates">
+      <div class="gates">{gates.slice(0, maxUnfolded)}</div>
+      {gates.length > maxUnfolded && (
+        <details>
+          <summary>More waiting gates ({gates.length - maxUnfolded})</summary>
+          <div class="gates">{gates.slice(maxUnfolded)}</div>
+        </details>
+      )}
+    </section>
+  );
 }
 
-/** A gate that waits: what it asks, and the answer of those who may give one. */
-export function Gate({ namespace, name, job, step, answers = {} }: Props) {
-  const { act } = usePermissions(namespace);
+interface Props {
+  readonly job: JobNode;
+  readonly step: ShownStep;
+  readonly mayAct: boolean;
+}
+
+function Gate({ job, step, mayAct }: Props) {
+  const { namespace = "", name } = job.owner.metadata;
+  const { answers = {} } = step;
+  const nodeFieldSelector = `name=${job.id}/${step.name}`;
+  const formId = useId();
   const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
   const open = async (event: SubmitEvent) => {
     event.preventDefault();
     const given = new FormData(event.currentTarget as HTMLFormElement);
     const values = Object.keys(answers).map((each) => [each, String(given.get(each) ?? "")] as const);
-    const outputParameters = Object.fromEntries(
-      values.filter(([each, value]) => value !== "" || answers[each]?.default !== undefined),
-    );
-    const resume = {
-      nodeFieldSelector: `name=${job}/${step.name}`,
-      ...(Object.keys(outputParameters).length > 0 && { outputParameters }),
-    };
+    const resume = { nodeFieldSelector, ...(values.length > 0 && { outputParameters: Object.fromEntries(values) }) };
     setState({ busy: true });
     try {
       await ask("POST", pathTo("actions", namespace, name), { action: "Resume", parameters: { resume } });
@@ -37,32 +56,39 @@ export function Gate({ namespace, name, job, step, answers = {} }: Props) {
       setState({ busy: false, error: errorMessage(error) });
     }
   };
+  const where = `${job.label} › ${step.title}`;
   return (
-    <form class="card gate fields" onSubmit={open} aria-label={`Gate ${step.name}`}>
-      <h3>{step.message ?? `${step.name} is waiting`}</h3>
+    <section class="card gate fields" aria-label={`Gate ${where}`}>
+      <div>
+        <h2>{step.message ?? `${step.title} is waiting`}</h2>
+        <small>{where}</small>
+      </div>
       {step.gate?.deadline !== undefined && (
         <p class="dim">
           This gate opens automatically at <At time={step.gate.deadline} />, using the default values.
         </p>
       )}
-      {Object.entries(answers).map(([each, { options, description, default: preset }]) => (
-        <Field
-          key={each}
-          name={each}
-          description={description}
-          options={options}
-          preset={preset ?? ""}
-          required={preset === undefined}
-        />
-      ))}
+      <form id={formId} class="fields" onSubmit={open}>
+        {Object.entries(answers).map(([each, { options, description, default: preset }]) => (
+          <Field
+            key={each}
+            name={each}
+            description={description}
+            options={options}
+            preset={preset ?? ""}
+            required={preset === undefined}
+          />
+        ))}
+      </form>
       {state.error !== undefined && (
         <p class="notice bad" role="alert">
           {state.error}
         </p>
       )}
-      {act ? (
+      {mayAct ? (
         <div class="buttons">
-          <button type="submit" class="primary" disabled={state.busy}>
+          <Actions run={job.owner} verbs={[rejectVerb(nodeFieldSelector)]} subject={where} />
+          <button type="submit" form={formId} class="primary" disabled={state.busy}>
             {state.busy ? "Waiting for the result…" : "Resume"}
           </button>
         </div>
@@ -71,6 +97,6 @@ export function Gate({ namespace, name, job, step, answers = {} }: Props) {
           You do not have permission to create WorkflowActions in {namespace}, so another user must open this gate.
         </p>
       )}
-    </form>
+    </section>
   );
 }

@@ -1,7 +1,10 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflow-phases.ts";
+import { matrixValues } from "#sdk/workflows/failures.ts";
+import { useRovingFocus } from "../browser/roving-focus.ts";
 import type { GraphJob, PlacedGraph, PlacedJob } from "../model/job-graph.ts";
 import { lookOf } from "../model/phases.ts";
+import { fillTitle } from "../model/titles.ts";
 import { PhaseSign } from "./phase.tsx";
 import { Duration } from "./time.tsx";
 
@@ -16,7 +19,7 @@ interface Props {
 export function JobGraph({ graph, selected, href }: Props) {
   const phases = new Map(graph.jobs.map(({ id, status }) => [id, status?.phase ?? "Waiting"]));
   return (
-    <nav class="graph" aria-label="Jobs">
+    <nav class="graph" aria-label="Job graph" {...useRovingFocus()}>
       <div class="canvas" style={{ width: `${graph.width}px`, height: `${graph.height}px` }}>
         <svg width={graph.width} height={graph.height} aria-hidden="true">
           {graph.edges.map(({ from, to, path }) => (
@@ -53,14 +56,7 @@ function JobBox({ job, selected, href }: { readonly job: PlacedJob } & Omit<Prop
       {instances.length > 0 && (
         <div class="instances">
           {instances.map(([instance, { phase: each, matrix }]) => (
-            <a
-              key={instance}
-              class={lookOf(each)}
-              href={href(instance)}
-              title={`${instance} ${each}\n${valuesOf(matrix)}`}
-            >
-              <span class="unseen">{`${instance} ${each}`}</span>
-            </a>
+            <span key={instance} class={lookOf(each)} title={`${instance} ${each}\n${matrixValues(matrix)}`} />
           ))}
         </div>
       )}
@@ -72,21 +68,17 @@ function JobBox({ job, selected, href }: { readonly job: PlacedJob } & Omit<Prop
 function detailOf({ status, instances, steps }: GraphJob): string {
   if (instances.length > 0) {
     const ended = instances.filter(([, { phase }]) => hasEnded(phase)).length;
+    const failed = instances.filter(([, { phase }]) => phase === "Failed").length;
+    if (failed > 0) return `${failed} of ${instances.length} instances failed`;
     return `${ended} of ${instances.length} instances`;
   }
   if (status?.workflowRunName !== undefined) return "calls a Workflow";
+  if (status?.phase === "Skipped") return "skipped";
   const all = status?.steps ?? [];
   const current = all.find(({ phase }) => phase === "Running" || phase === "Suspended" || phase === "Failed");
-  if (current !== undefined) return current.name;
+  if (current !== undefined)
+    return fillTitle(steps.find(({ name }) => name === current.name)?.title ?? current.name, {});
   const count = Math.max(all.length, steps.length);
+  if (count === 0) return "";
   return count === 1 ? "1 step" : `${count} steps`;
-}
-
-/** The values of an instance of a matrix: `os: linux, node: 24`. */
-export function valuesOf(matrix: unknown): string {
-  if (typeof matrix !== "object" || matrix === null) return "";
-  const text = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
-  return Object.entries(matrix)
-    .map(([name, value]) => `${name}: ${text(value)}`)
-    .join(", ");
 }

@@ -1,150 +1,186 @@
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { LogTopic } from "#console/protocol.ts";
+import { rulerLength, useLogBox } from "../browser/log-box.ts";
+import { showsTimestamps, wrapsLines } from "../browser/preferences.ts";
 import { outage } from "../live/connection.ts";
-import { type LogLine, useLog } from "../live/log.ts";
-import { piecesOf, plainText } from "../model/ansi.ts";
+import { type Log, useLog } from "../live/log.ts";
+import { plainText } from "../model/ansi.ts";
+import { lastIndexWhere, layOutLog } from "../model/log-document.ts";
 import { ErrorMessage } from "./error-message.tsx";
+import { LogRow, timestampColumns } from "./log-row.tsx";
+import { LogToolbar } from "./log-toolbar.tsx";
 
-/** Height of a line in pixels; the style sheet has the same. Targets have at least 24 (WCAG 2.2, 2.5.8). */
-const lineHeight = 24;
+/** The height of a row in pixels. The stylesheet has the same value. Click targets need at least 24 (WCAG 2.2, 2.5.8). */
+const rowHeight = 24;
 
-/** Lines that are drawn above and below what can be seen. */
-const spare = 20;
+/** The number of lines that are rendered above and below the visible lines. */
+const spareLines = 20;
+
+/** The number of rows that stay visible above a line that the log jumps to. */
+const contextRows = 4;
 
 interface Props {
   readonly topic: LogTopic;
-  /** The line that the address names, from 1. */
+  /** The line that the URL names, starting at 1. */
   readonly line: number | undefined;
   readonly onLine: (line: number) => void;
+  /** Whether the program has failed. The log then opens at a line that looks like an error, if it has no `::error::` line. */
+  readonly failed?: boolean;
 }
 
-/** A log as it grows. Only the lines that can be seen are drawn, so it may have any number. */
-export function LogView({ topic, line, onLine }: Props) {
+/** A growing log. Only the visible lines are rendered, so it stays fast with many lines. */
+export function LogView({ topic, line, onLine, failed = false }: Props) {
   const log = useLog(topic);
-  const [search, setSearch] = useState("");
-  const found = useFound(log.lines, log.version, search);
-  const [at, setAt] = useState(0);
+  const { content, version } = log;
   const box = useRef<HTMLDivElement>(null);
-  const [view, setView] = useState({ top: 0, height: 600 });
-  const sticks = useRef(line === undefined);
+  const { height, columns } = useLogBox(box);
+  const [scrollTop, setScrollTop] = useState(0);
+  const [toggled, setToggled] = useState<ReadonlyMap<number, boolean>>(new Map());
+  /** The highlighted line. A new object makes the log scroll to the line, unless the line is already visible. */
+  const [cursor, setCursor] = useState<{ readonly number: number }>();
+  const [search, setSearch] = useState("");
+  const hits = useMemo(() => findLines(log, search), [version, search]);
+  const hitSet = useMemo(() => new Set(hits), [hits]);
+  const followsEnd = useRef(line === undefined);
+  const wasTouched = useRef(false);
 
-  const show = (index: number) => {
-    sticks.current = false;
-    box.current?.scrollTo({ top: Math.max(0, (index - 4) * lineHeight) });
+  const isOpen = (group: number) => toggled.get(group) ?? content.isOpenByDefault(group);
+  const setOpen = (group: number, open: boolean) => setToggled((before) => new Map(before).set(group, open));
+  const numberColumns = String(content.lines.length).length + 4;
+  const gutter = numberColumns + (showsTimestamps.value ? timestampColumns : 0) + 1;
+  const wrapAt = wrapsLines.value ? Math.max(1, columns - gutter) : Number.POSITIVE_INFINITY;
+  const { lines, rows } = useMemo(() => layOutLog(content.lines, isOpen, wrapAt), [version, toggled, wrapAt]);
+  const indexOfLine = (number: number) => lastIndexWhere(lines, (one) => one.number <= number);
+  const indexAt = (pixels: number) => lastIndexWhere(rows, (row) => row * rowHeight <= pixels);
+  const topOf = (index: number) => (rows[index] ?? 0) * rowHeight;
+
+  const reveal = (number: number | undefined) => {
+    if (number === undefined) return;
+    const group = content.lines[number - 1]?.group;
+    followsEnd.current = false;
+    if (group !== undefined) setOpen(group, true);
+    setCursor({ number });
   };
-  const go = (by: number) => {
-    if (found.length === 0) return;
-    const next = (at + by + found.length) % found.length;
-    setAt(next);
-    show(found[next] ?? 0);
+  const toggle = (group: number) => {
+    followsEnd.current = false;
+    setOpen(group, !isOpen(group));
   };
 
+  // Rewrapping changes the position of every line, so the log scrolls back to the line that was at the top.
+  const topLine = useRef(1);
+  useLayoutEffect(() => box.current?.scrollTo({ top: topOf(indexOfLine(topLine.current)) }), [wrapAt]);
   useLayoutEffect(() => {
-    if (sticks.current && box.current !== null) box.current.scrollTop = box.current.scrollHeight;
-  }, [log.version]);
-  const isThere = line !== undefined && log.lines.length >= line;
-  useEffect(() => {
-    if (isThere) show(line - 1);
-  }, [isThere]);
-  useEffect(() => {
-    setAt(0);
-    if (search !== "" && found[0] !== undefined) show(found[0]);
-  }, [search]);
-  useEffect(() => {
-    const element = box.current;
-    if (element === null) return;
-    const observer = new ResizeObserver(() => setView({ top: element.scrollTop, height: element.clientHeight }));
-    observer.observe(element);
-    return () => observer.disconnect();
-  }, []);
+    if (followsEnd.current) box.current?.scrollTo({ top: box.current.scrollHeight });
+  }, [lines, height]);
+  useLayoutEffect(() => {
+    if (cursor === undefined || box.current === null) return;
+    const index = indexOfLine(cursor.number);
+    const { scrollTop: from, clientHeight } = box.current;
+    const isVisible = topOf(index) >= from && topOf(index + 1) <= from + clientHeight;
+    if (isVisible) return;
+    const top = topOf(index) - contextRows * rowHeight;
+    topLine.current = lines[indexAt(top)]?.number ?? 1;
+    box.current.scrollTo({ top });
+  }, [cursor]);
 
-  const onScroll = ({
-    currentTarget: { scrollTop, clientHeight, scrollHeight },
-  }: {
-    currentTarget: HTMLDivElement;
-  }) => {
-    sticks.current = scrollHeight - scrollTop - clientHeight < lineHeight * 2;
-    setView({ top: scrollTop, height: clientHeight });
+  const linked = line !== undefined && content.lines.length >= line ? line : undefined;
+  useLayoutEffect(() => {
+    reveal(linked);
+    if (linked !== undefined) box.current?.scrollIntoView({ block: "nearest" });
+  }, [linked]);
+  const firstError = firstErrorOf(log, failed);
+  useLayoutEffect(() => {
+    if (line === undefined && !wasTouched.current) reveal(firstError);
+  }, [firstError]);
+  useLayoutEffect(() => reveal(hits[0]), [search]);
+
+  const current = cursor && content.lines[cursor.number - 1];
+  const onKeyDown = (event: KeyboardEvent) => {
+    const from = cursor === undefined ? indexAt(scrollTop) : indexOfLine(cursor.number);
+    const by = cursor === undefined ? 0 : 1;
+    const to = { ArrowDown: from + by, ArrowUp: from - by, Home: 0, End: lines.length - 1 }[event.key];
+    if (to !== undefined) reveal(lines[to]?.number);
+    else if (event.key !== "Enter" || current === undefined) return;
+    else if (current.command === "group") toggle(current.number);
+    else onLine(current.number);
+    event.preventDefault();
   };
-  const first = Math.max(0, Math.floor(view.top / lineHeight) - spare);
-  const shown = log.lines.slice(first, Math.ceil((view.top + view.height) / lineHeight) + spare);
-  const hits = useMemo(() => new Set(found), [found]);
-  const digits = String(log.lines.length).length;
+  const onScroll = ({ currentTarget: element }: { readonly currentTarget: HTMLDivElement }) => {
+    const isAtEnd = element.scrollHeight - element.scrollTop - element.clientHeight < rowHeight;
+    // A jump to a line can land at the end of what has arrived so far, which is not a request to follow the log.
+    followsEnd.current = isAtEnd && (followsEnd.current || wasTouched.current);
+    topLine.current = lines[indexAt(element.scrollTop)]?.number ?? 1;
+    setScrollTop(element.scrollTop);
+  };
+  const touch = () => {
+    wasTouched.current = true;
+  };
 
+  const hit = hits.indexOf(cursor?.number ?? 0);
+  const count = content.lines.length;
+  const isLive = !log.ended && log.error === undefined && outage.value === undefined;
+  const counted = search === "" ? `${count} line${count === 1 ? "" : "s"}` : `${hit + 1} of ${hits.length}`;
+  const first = Math.max(0, indexAt(scrollTop) - spareLines);
+  const end = Math.min(lines.length, indexAt(scrollTop + height) + spareLines);
   return (
-    <section class="log" aria-label="Log">
-      <div class="log-bar">
-        <input
-          type="search"
-          placeholder="Search the log"
-          aria-label="Search the log"
-          value={search}
-          onInput={({ currentTarget }) => setSearch(currentTarget.value)}
-          onKeyDown={({ key, shiftKey }) => key === "Enter" && go(shiftKey ? -1 : 1)}
-        />
-        <span class="dim" role="status">
-          {search === ""
-            ? `${log.lines.length} line${log.lines.length === 1 ? "" : "s"}`
-            : `${found.length === 0 ? 0 : at + 1} of ${found.length}`}
-          {!log.ended && log.error === undefined && outage.value === undefined && " · live"}
-        </span>
-      </div>
+    <section class="log" aria-label="Log" onWheel={touch} onPointerDown={touch} onKeyDown={touch}>
+      <LogToolbar
+        lines={content.lines}
+        fileName={`${topic.name}.log`}
+        search={search}
+        status={isLive ? `${counted} · live` : counted}
+        onSearch={setSearch}
+        onStep={(by) => reveal(hits.at(by === 1 ? (hit + 1) % hits.length : Math.max(hit, 0) - 1))}
+      />
       {log.error !== undefined && <ErrorMessage error={log.error} />}
-      <div class="lines" ref={box} onScroll={onScroll} role="log" aria-live="off">
-        <div style={{ height: `${log.lines.length * lineHeight}px` }}>
-          <div style={{ transform: `translateY(${first * lineHeight}px)` }}>
-            {shown.map((one, index) => {
-              const number = first + index + 1;
-              const isCurrent = number === line || found[at] === number - 1;
-              return (
-                <div
-                  key={number}
-                  class={`line ${one.stream}${hits.has(number - 1) ? " hit" : ""}${isCurrent ? " current" : ""}`}
-                >
-                  <button
-                    type="button"
-                    class="number"
-                    style={{ width: `${digits + 2}ch` }}
-                    title={one.time}
-                    onClick={() => onLine(number)}
-                  >
-                    {number}
-                  </button>
-                  <Text line={one} />
-                </div>
-              );
-            })}
-          </div>
+      <div
+        class={wrapsLines.value ? "lines wrap" : "lines"}
+        ref={box}
+        style={{ maxHeight: `${height}px` }}
+        role="log"
+        aria-live="off"
+        aria-label="Output. Use the arrow keys to select a line, and Enter to link to it or to unfold it."
+        onScroll={onScroll}
+        onKeyDown={onKeyDown}
+      >
+        <span class="ruler" style={{ width: `${rulerLength}ch` }} />
+        <div style={{ paddingTop: `${topOf(first)}px`, paddingBottom: `${topOf(lines.length) - topOf(end)}px` }}>
+          {lines.slice(first, end).map((one) => (
+            <LogRow
+              key={one.number}
+              line={one}
+              numberColumns={numberColumns}
+              showsTime={showsTimestamps.value}
+              isHit={hitSet.has(one.number)}
+              isCurrent={one.number === cursor?.number}
+              isOpen={one.command === "group" && isOpen(one.number)}
+              onLink={() => onLine(one.number)}
+              onToggle={() => toggle(one.number)}
+            />
+          ))}
         </div>
-        {log.lines.length === 0 && log.error === undefined && (
+        {count === 0 && log.error === undefined && (
           <p class="dim empty">{log.ended ? "The Run produced no output." : "No output yet."}</p>
         )}
       </div>
+      <span class="unseen" aria-live="polite">
+        {wasTouched.current && current && `Line ${current.number}: ${plainText(current.display)}`}
+      </span>
     </section>
   );
 }
 
-function Text({ line }: { readonly line: LogLine }) {
-  return (
-    <code>
-      {piecesOf(line.text).map(({ text, classes, color }, index) =>
-        classes === "" && color === undefined ? (
-          text
-        ) : (
-          <span key={index} class={classes} {...(color !== undefined && { style: { color } })}>
-            {text}
-          </span>
-        ),
-      )}
-    </code>
-  );
+/** A running program keeps following the end of its log, and an `::error::` line can still come after a likely error. */
+function firstErrorOf({ content, ended }: Log, failed: boolean): number | undefined {
+  if (!ended && !failed) return undefined;
+  return content.firstError ?? (ended && failed ? content.firstLikelyError : undefined);
 }
 
-/** Indexes of the lines that have the text, in any case. */
-function useFound(lines: readonly LogLine[], version: number, search: string): readonly number[] {
-  return useMemo(() => {
-    if (search === "") return [];
-    const wanted = search.toLowerCase();
-    return lines.flatMap(({ text }, index) => (plainText(text).toLowerCase().includes(wanted) ? [index] : []));
-  }, [lines, version, search]);
+/** Returns the numbers of the lines that contain the search term, ignoring case. */
+function findLines({ content }: Log, search: string): readonly number[] {
+  if (search === "") return [];
+  const wanted = search.toLowerCase();
+  return content.lines
+    .filter(({ display }) => plainText(display).toLowerCase().includes(wanted))
+    .map(({ number }) => number);
 }

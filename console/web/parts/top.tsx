@@ -1,5 +1,6 @@
 import { useLocation } from "preact-iso";
 import type { SessionInfo } from "#console/protocol.ts";
+import { useRovingFocus } from "../browser/roving-focus.ts";
 import { logOut } from "../live/session.ts";
 import { listPath } from "../model/paths.ts";
 import { views } from "../model/views.ts";
@@ -15,7 +16,7 @@ export function Top({ session }: { readonly session: SessionInfo }) {
       <a class="brand" href="/">
         kruntimes
       </a>
-      <nav aria-label="Views">
+      <nav aria-label="Views" {...useRovingFocus()}>
         {Object.entries(views).map(([each, title]) => (
           <a key={each} href={listPath(namespace, each)} {...(each === view && { "aria-current": "page" as const })}>
             {title}

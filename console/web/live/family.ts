@@ -1,0 +1,73 @@
+import { useMemo, useRef } from "preact/hooks";
+import type { Run } from "#api/kinds/run.ts";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { labels } from "#api/labels.ts";
+import type { ApiStatus } from "#api/meta.ts";
+import type { PlannedJob } from "#console/protocol.ts";
+import { pathTo } from "../browser/api.ts";
+import { planKey, type RunFamily } from "../model/job-tree.ts";
+import { useFetched } from "./fetched.ts";
+import { type Objects, useObjects } from "./objects.ts";
+
+export interface LiveFamily extends RunFamily {
+  /** Whether the plans and the called WorkflowRuns have arrived, or have failed to. */
+  readonly isLoaded: boolean;
+  readonly error: ApiStatus | undefined;
+}
+
+const ownedBy = (owners: readonly WorkflowRun[]) =>
+  `${labels.workflowRunUID} in (${owners.map(({ metadata }) => metadata.uid).sort()})`;
+
+const mayHaveChildren = ({ status }: WorkflowRun) =>
+  Object.values(status?.jobs ?? {}).some((job) => job.workflowRunName !== undefined || job.attempts !== undefined);
+
+/**
+ * Follows the WorkflowRuns that the jobs of a run call, and fetches the definitions of all their jobs.
+ *
+ * @param pinnedJob the ID of a job for which the URL names an attempt. The Runs of its earlier attempts are followed too.
+ */
+export function useFamily(run: WorkflowRun, pinnedJob: string | undefined): LiveFamily {
+  const { namespace = "", name } = run.metadata;
+  // Workflows nest at most four levels deep, including the top level.
+  const second = useChildren(namespace, [run]);
+  const third = useChildren(namespace, [...second.objects.values()]);
+  const fourth = useChildren(namespace, [...third.objects.values()]);
+  const levels = [second, third, fourth];
+  const called = levels.flatMap(({ objects }) => [...objects.values()]);
+  const retried = [run, ...called].filter(({ status }) => (status?.jobs?.[pinnedJob ?? ""]?.attempts?.length ?? 0) > 0);
+  const labelSelector = `${ownedBy(retried)},${labels.job}=${pinnedJob}`;
+  const stepRuns = useObjects<Run>(retried.length === 0 ? undefined : { resource: "runs", namespace, labelSelector });
+
+  // All runs of one Workflow have the same plan, so the first run stands for the others.
+  const planPaths = useRef(new Map<string, string>()).current;
+  for (const one of [run, ...called])
+    if (!planPaths.has(planKey(one))) planPaths.set(planKey(one), pathTo("plan", namespace, one.metadata.name));
+  const plans = useFetched<PlannedJob[]>([...planPaths.values()]);
+  const inputsPath = `${pathTo("inputs", namespace, name)}?attempt=${run.status?.attempt ?? 1}`;
+  const inputs = useFetched<Record<string, unknown>>([inputsPath]).get(inputsPath);
+
+  return useMemo(
+    () => ({
+      called: new Map(called.map((one) => [one.metadata.name, one])),
+      stepRuns: retried.length === 0 || stepRuns.synced ? [...stepRuns.objects.values()] : undefined,
+      plans: new Map([...planPaths].map(([key, path]) => [key, plans.get(path)?.value ?? []])),
+      inputs: inputs?.value ?? ((run.status?.inputs ?? run.spec.inputs ?? {}) as Record<string, unknown>),
+      isLoaded: planPaths.values().every((path) => plans.has(path)) && levels.every((one) => one.synced || one.error),
+      error: [...levels, stepRuns].find(({ error }) => error !== undefined)?.error,
+    }),
+    [run, ...levels, stepRuns, plans, inputs],
+  );
+}
+
+const noChildren: Objects<WorkflowRun> = { objects: new Map(), synced: true };
+
+/** Follows the children of several runs with one watch. */
+function useChildren(namespace: string, runs: readonly WorkflowRun[]): Objects<WorkflowRun> {
+  const parents = runs.filter(mayHaveChildren);
+  const selection = { resource: "workflowruns", namespace, labelSelector: ownedBy(parents), detail: "full" } as const;
+  const children = useObjects<WorkflowRun>(parents.length === 0 ? undefined : selection);
+  // Another parent restarts the watch. The known children stay on the page until the new watch has caught up.
+  const known = useRef(children);
+  if (children.synced || children.error !== undefined) known.current = children;
+  return parents.length === 0 ? noChildren : known.current;
+}

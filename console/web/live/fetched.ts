@@ -1,0 +1,52 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import { errorMessage } from "#api/error-message.ts";
+import { ask, RefusedError } from "../browser/api.ts";
+import { after } from "../browser/clock.ts";
+
+export interface Fetched<T> {
+  readonly value?: T;
+  readonly error?: string;
+}
+
+/** Browsers open six connections to a host, and the user's actions need some of them. */
+const concurrency = 3;
+
+/** The pause before a request is repeated after a temporary error, in milliseconds. */
+const retryMs = 10_000;
+
+/**
+ * Fetches each path once, in the given order, and keeps the responses for as long as the component is mounted.
+ *
+ * @returns the responses that have arrived, by path
+ */
+export function useFetched<T>(paths: readonly string[]): ReadonlyMap<string, Fetched<T>> {
+  const [results, setResults] = useState<ReadonlyMap<string, Fetched<T>>>(new Map());
+  const [retries, setRetries] = useState(0);
+  const { current: state } = useRef({ requested: new Set<string>(), active: 0 });
+  useEffect(() => {
+    const next = [...new Set(paths)].filter((path) => !state.requested.has(path));
+    for (const path of next.slice(0, concurrency - state.active)) {
+      state.requested.add(path);
+      state.active++;
+      const done = (result: Fetched<T>) => {
+        state.active--;
+        setResults((before) => new Map(before).set(path, result));
+      };
+      ask<T>("GET", path).then(
+        (value) => done({ value }),
+        (error: unknown) => {
+          done({ error: errorMessage(error) });
+          if (!isTemporary(error)) return;
+          after(retryMs, () => {
+            state.requested.delete(path);
+            setRetries((count) => count + 1);
+          });
+        },
+      );
+    }
+  }, [paths.join(" "), results, retries]);
+  return results;
+}
+
+const isTemporary = (error: unknown) =>
+  !(error instanceof RefusedError) || [429, 502, 503].includes(error.refusal.code);

@@ -1,0 +1,37 @@
+import { expect, test } from "vitest";
+import { LogDocument, layOutLog } from "./log-document.ts";
+
+function documentOf(...messages: string[]): LogDocument {
+  const log = new LogDocument();
+  for (const message of messages) log.read({ attempt: 1, time: "", stream: "stdout", message });
+  return log;
+}
+
+const layOut = (log: LogDocument, columns = Number.POSITIVE_INFINITY) =>
+  layOutLog(log.lines, (group) => log.isOpenByDefault(group), columns);
+
+test("a group is folded unless it has an error or has not ended, and the next group ends it", () => {
+  const log = documentOf("::group::a", "x", "::group::b", "::error::e", "::endgroup::", "y", "::group::c", "z");
+  expect(layOut(log).lines.map(({ number, display }) => `${number} ${display}`)).toEqual([
+    "1 a",
+    "3 b",
+    "4 Error: e",
+    "6 y",
+    "7 c",
+    "8 z",
+  ]);
+});
+
+test("rows count wrapped text and the lines of an annotation, but not colors", () => {
+  const log = documentOf("x".repeat(25), `\u001b[31m${"x".repeat(10)}\u001b[0m`, "::error::a%0Ab", "");
+  expect(layOut(log, 10).rows).toEqual([0, 3, 4, 6, 7]);
+  expect(layOut(log).rows).toEqual([0, 1, 2, 4, 5]);
+});
+
+test("an error without a newline counts when the log ends", () => {
+  const log = documentOf("a");
+  log.read({ attempt: 1, time: "", stream: "stderr", message: "::error::last", partial: true });
+  expect(log.firstError).toBeUndefined();
+  log.finish();
+  expect(log.firstError).toBe(2);
+});

@@ -1,0 +1,103 @@
+import { LineReader, type LogLine, type LogPiece } from "#sdk/logs/line-reader.ts";
+import { CommandReader, type WorkflowCommand } from "#sdk/workflows/commands.ts";
+import { annotationText, looksLikeError } from "#sdk/workflows/log-report.ts";
+import { plainText } from "./ansi.ts";
+
+export interface ShownLine extends LogLine {
+  /** The workflow command in this line, if there is one. */
+  readonly command: WorkflowCommand["name"] | undefined;
+  /** The text to display. It differs from `text` for a command, and can then have several lines. */
+  readonly display: string;
+  /** The number of the line that starts the group that contains this line. */
+  readonly group: number | undefined;
+}
+
+const prefixes: Readonly<Partial<Record<WorkflowCommand["name"], string>>> = {
+  error: "Error: ",
+  warning: "Warning: ",
+  notice: "Notice: ",
+  debug: "Debug: ",
+};
+
+/** The lines of a growing log, with their groups and errors. */
+export class LogDocument {
+  readonly lines: ShownLine[] = [];
+  /** The numbers of the first `::error::` line, and of the first ordinary line that looks like an error. */
+  firstError: number | undefined;
+  firstLikelyError: number | undefined;
+  readonly #reader = new LineReader();
+  readonly #commands = new CommandReader();
+  readonly #groupsWithErrors = new Set<number | undefined>();
+  #openGroup: number | undefined;
+
+  read(record: LogPiece): void {
+    const line = this.#reader.read(record);
+    const isOutput = line.stream !== "system";
+    const command = isOutput && !line.partial ? this.#commands.read(line.text) : undefined;
+    const name = command?.name;
+    const group = isOutput && name !== "group" ? this.#openGroup : undefined;
+    const display = command === undefined ? line.text : `${prefixes[command.name] ?? ""}${annotationText(command)}`;
+    this.lines[line.number - 1] = { ...line, command: name, display, group };
+    if (name === "group" || name === "endgroup") this.#openGroup = name === "group" ? line.number : undefined;
+    if (name === "error") {
+      this.firstError ??= line.number;
+      this.#groupsWithErrors.add(group);
+    }
+    if (isOutput && name === undefined && this.firstLikelyError === undefined && looksLikeError(line.text))
+      this.firstLikelyError = line.number;
+  }
+
+  /** Completes the lines that have no newline. Call this when the log has ended. */
+  finish(): void {
+    for (const { stream, time, attempt } of this.#reader.unfinished())
+      this.read({ stream, time, attempt, message: "" });
+  }
+
+  /** A group starts out folded, unless it contains an error or has not ended. */
+  isOpenByDefault(group: number): boolean {
+    return group === this.#openGroup || this.#groupsWithErrors.has(group);
+  }
+}
+
+/** The lines that are not folded away, and where each of them starts. */
+export interface LogLayout {
+  readonly lines: readonly ShownLine[];
+  /** The first row of each line, followed by the total number of rows. A wrapped line has several rows. */
+  readonly rows: readonly number[];
+}
+
+/** @param columns the number of characters after which a line wraps; infinite if lines do not wrap */
+export function layOutLog(all: readonly ShownLine[], isOpen: (group: number) => boolean, columns: number): LogLayout {
+  const lines = all.filter(({ command, group }) => command !== "endgroup" && (group === undefined || isOpen(group)));
+  const rows = [0];
+  let total = 0;
+  for (const { display, command } of lines) {
+    if (command === undefined) total += rowCount(display, columns);
+    else for (const part of display.split("\n")) total += rowCount(part, columns);
+    rows.push(total);
+  }
+  return { lines, rows };
+}
+
+const wide = /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Emoji_Presentation}]/gu;
+const tabWidth = 8;
+
+/** The result is an estimate for tabs and wide characters. An error shifts the scroll position a little, and hides nothing. */
+function rowCount(text: string, columns: number): number {
+  if (text.length * tabWidth <= columns) return 1;
+  const simple = /^[ -~]*$/.test(text)
+    ? text
+    : plainText(text).replace(wide, "xx").replaceAll("\t", " ".repeat(tabWidth));
+  return Math.max(1, Math.ceil(simple.length / columns));
+}
+
+/** Returns the index of the last item for which `isAtOrBefore` holds, or 0. It must hold for a prefix of the items. */
+export function lastIndexWhere<T>(items: readonly T[], isAtOrBefore: (item: T) => boolean): number {
+  let [low, high] = [0, items.length - 1];
+  while (low < high) {
+    const middle = Math.ceil((low + high) / 2);
+    if (isAtOrBefore(items[middle] as T)) low = middle;
+    else high = middle - 1;
+  }
+  return low;
+}

@@ -1,0 +1,24 @@
+import { expect, test } from "vitest";
+import { type SafeNode, safeMarkdown } from "./safe-markdown.ts";
+
+function html(node: SafeNode): string {
+  if (typeof node === "string") return node.replaceAll("\n", "");
+  const attributes = Object.entries(node.attributes).filter(([name]) => name !== "target" && name !== "rel");
+  return `<${[node.tag, ...attributes.map((pair) => pair.join("="))].join(" ")}>${node.children.map(html).join("")}</>`;
+}
+
+test.each([
+  ["# Title\n- [x] done", "<h4>Title</><ul><li>☑ done</></>"],
+  ["<details open><summary>More</summary>text</details>", "<details open=open><summary>More</>text</>"],
+  ["![chart](https://example.com/a.png)", "<p><a href=https://example.com/a.png>chart</></>"],
+  ['<a href="java\tscript:alert(1)">a</a> [b](/api/session) [c](data:text/html,x)', "<p>a b c</>"],
+  ['<div id="main" class="notice" style="top:0" onclick="x()">a</div>', "<div>a</>"],
+  ["<svg><script>x()</script></svg><iframe src=x></iframe><style>*{}</style><button>a</button>", "<p>a</>"],
+])("%j becomes %s", (markdown, want) => {
+  expect(safeMarkdown(markdown).map(html).join("")).toBe(want);
+});
+
+test("extreme nesting does not throw", () => {
+  expect(safeMarkdown(`${"<div>".repeat(2000)}deep`)).toHaveLength(1);
+  expect(safeMarkdown(`${">".repeat(10_000)} deep`)).not.toEqual([]);
+});

@@ -1,0 +1,56 @@
+/** Converts the Markdown of a step summary, which is untrusted, to a tree that contains only harmless elements and attributes. */
+import { marked } from "marked";
+import { type DefaultTreeAdapterTypes, parseFragment } from "parse5";
+
+export type SafeNode =
+  | string
+  | {
+      readonly tag: string;
+      readonly attributes: Readonly<Record<string, string>>;
+      readonly children: readonly SafeNode[];
+    };
+
+const names = (list: string): ReadonlySet<string> => new Set(list.split(" "));
+
+const allowed = names(
+  "p br hr blockquote pre code kbd samp b strong i em s del ins sub sup mark ul ol li dl dt dd table thead tbody tfoot tr th td caption details summary div",
+);
+const allowedAttributes = names("align colspan rowspan start open");
+
+/** The content of these elements is not text for people. Other unknown elements are replaced with their content. */
+const dropped = names("script style template iframe object svg math noscript textarea select title");
+
+/** Elements that are nested deeper are left out, so that a summary cannot overflow the stack. */
+const maxDepth = 40;
+
+export function safeMarkdown(markdown: string): SafeNode[] {
+  try {
+    return parseFragment(marked.parse(markdown, { async: false })).childNodes.flatMap((node) => sanitize(node, 0));
+  } catch {
+    // The Markdown parser is recursive, and fails on thousands of nested quotes.
+    return [{ tag: "pre", attributes: {}, children: [markdown] }];
+  }
+}
+
+function sanitize(node: DefaultTreeAdapterTypes.ChildNode, depth: number): SafeNode[] {
+  if ("value" in node) return [node.value];
+  if (!("tagName" in node) || dropped.has(node.tagName) || depth > maxDepth) return [];
+  const { tagName: tag, attrs, childNodes } = node;
+  const given = new Map(attrs.map(({ name, value }) => [name, value]));
+  const children = childNodes.flatMap((child) => sanitize(child, depth + 1));
+  if (tag === "a") return link(given.get("href"), children);
+  // Loading an image would tell its server who is looking at the run.
+  if (tag === "img") return link(given.get("src"), [given.get("alt") || "image"]);
+  if (tag === "input") return given.get("type") === "checkbox" ? [given.has("checked") ? "☑" : "☐"] : [];
+  // A summary appears below a heading of level 3.
+  if (/^h[1-6]$/.test(tag)) return [{ tag: tag < "h3" ? "h4" : "h5", attributes: {}, children }];
+  if (!allowed.has(tag)) return children;
+  const kept = [...given].filter(([name]) => allowedAttributes.has(name));
+  return [{ tag, attributes: Object.fromEntries(kept.map(([name, value]) => [name, value || name])), children }];
+}
+
+function link(target: string | undefined, children: SafeNode[]): SafeNode[] {
+  const url = URL.parse(target ?? "");
+  if (url === null || !["http:", "https:", "mailto:"].includes(url.protocol)) return children;
+  return [{ tag: "a", attributes: { href: url.href, target: "_blank", rel: "noopener noreferrer" }, children }];
+}

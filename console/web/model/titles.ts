@@ -1,0 +1,16 @@
+/** Formats the value of an input or of a matrix variable. */
+export const valueText = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
+
+/**
+ * Fills in the references in the name of a job or step, such as `matrix.os` or `inputs.version`. Any other expression becomes
+ * an ellipsis, because its value is known only to the controller.
+ */
+export function fillTitle(title: string, contexts: Readonly<Record<string, unknown>>): string {
+  return title.replace(/\$\{\{(.*?)\}\}/g, (_, expression: string) => {
+    const value = expression.trim().split(".").reduce<unknown>(member, contexts);
+    return value === undefined ? "…" : valueText(value);
+  });
+}
+
+const member = (object: unknown, key: string): unknown =>
+  typeof object === "object" && object !== null && Object.hasOwn(object, key) ? Reflect.get(object, key) : undefined;

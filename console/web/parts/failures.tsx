@@ -1,0 +1,51 @@
+import { causesOf, type Failure } from "#sdk/workflows/failures.ts";
+import { useRovingFocus } from "../browser/roving-focus.ts";
+import type { Reports } from "../live/reports.ts";
+import type { JobNode } from "../model/job-tree.ts";
+import type { RunLinks } from "../model/run-links.ts";
+import { PhaseSign } from "./phase.tsx";
+
+interface Props {
+  readonly failures: readonly Failure[];
+  readonly jobs: readonly JobNode[];
+  readonly reports: Reports;
+  readonly links: RunLinks;
+}
+
+/** The number of messages for each failure. The overview lists the other annotations. */
+const maxCauses = 3;
+
+/** Lists each failure with its error messages. Each message links to its line in the log. */
+export function Failures({ failures, jobs, reports, links }: Props) {
+  const roving = useRovingFocus();
+  if (failures.length === 0) return null;
+  return (
+    <section class="failures" aria-label="Failures" {...roving}>
+      <ul>
+        {failures.map((failure) => {
+          const job = jobs.find(({ path }) => path === failure.jobs.join("/"));
+          if (job === undefined) return null;
+          const step = job.steps.find(({ path }) => path === failure.steps.join("/"));
+          const causes = causesOf(failure, reports(failure.log)?.value);
+          const hidden = causes.length - maxCauses;
+          return (
+            <li key={`${job.path} ${step?.path}`}>
+              {causes.slice(0, maxCauses).map(({ text, line }, index) => (
+                <a
+                  key={index}
+                  href={step && failure.log ? links.toLog(job, step, line) : links.to(job, step)}
+                  title={text}
+                >
+                  {index === 0 && <PhaseSign phase="Failed" silent />}
+                  <code>{text}</code>
+                  {index === 0 && <span class="where">{step ? `${job.label} › ${step.title}` : job.label}</span>}
+                  {index === maxCauses - 1 && hidden > 0 && <span class="where">and {hidden} more in the log</span>}
+                </a>
+              ))}
+            </li>
+          );
+        })}
+      </ul>
+    </section>
+  );
+}

@@ -1,0 +1,81 @@
+import { useEffect } from "preact/hooks";
+import { useRovingFocus } from "../browser/roving-focus.ts";
+import { flatten, type JobNode } from "../model/job-tree.ts";
+import type { RunLinks } from "../model/run-links.ts";
+import type { ShownStep } from "../model/steps.ts";
+import { PhaseSign } from "./phase.tsx";
+import { Duration } from "./time.tsx";
+
+interface Props {
+  readonly jobs: readonly JobNode[];
+  readonly selected: JobNode | undefined;
+  readonly step: ShownStep | undefined;
+  readonly links: RunLinks;
+}
+
+/** A larger matrix hides its successful instances until one of them, or the matrix, is selected. */
+const maxUnfolded = 6;
+
+/** The sidebar of a WorkflowRun: the tree of its jobs, with the steps of the selected job. */
+export function JobList(props: Props) {
+  const { selected, links } = props;
+  const roving = useRovingFocus();
+  useEffect(() => {
+    // Unlike scrollIntoView, this scrolls only the sidebar and not the page.
+    const list = roving.ref.current;
+    const top = list?.querySelector<HTMLElement>("[aria-current]")?.offsetTop ?? 0;
+    if (list && (top < list.scrollTop || top > list.scrollTop + list.clientHeight - 32)) list.scrollTop = top - 64;
+  }, [selected?.path]);
+  return (
+    <nav class="job-list" aria-label="Jobs" {...roving}>
+      <a class="overview" href={links.overview} {...(selected === undefined && { "aria-current": "page" as const })}>
+        Overview
+      </a>
+      <ul>
+        {props.jobs.map((job) => (
+          <JobItem key={job.path} {...props} job={job} />
+        ))}
+      </ul>
+    </nav>
+  );
+}
+
+function JobItem({ job, ...props }: Props & { readonly job: JobNode }) {
+  const { selected, step, links } = props;
+  const succeeded = job.children.filter(({ latest }) => latest.phase === "Succeeded");
+  const isInside = job === selected || flatten(succeeded).some((node) => node === selected);
+  const folded = job.kind === "matrix" && job.children.length > maxUnfolded && !isInside ? succeeded : [];
+  const steps = job === selected ? job.steps : [];
+  return (
+    <li>
+      <a href={links.to(job)} title={job.label} {...(job === selected && { "aria-current": "page" as const })}>
+        <PhaseSign phase={job.status.phase} />
+        <span class="name">{job.title}</span>
+        {job.status !== job.latest && <small>attempt {job.status.attempt}</small>}
+        <Duration of={job.status} />
+      </a>
+      {job.children.length + steps.length > 0 && (
+        <ul>
+          {job.children.map((child) => !folded.includes(child) && <JobItem key={child.path} {...props} job={child} />)}
+          {folded.length > 0 && (
+            <li>
+              <a href={links.to(job)} class="dim">
+                <PhaseSign phase="Succeeded" silent />
+                {folded.length} succeeded
+              </a>
+            </li>
+          )}
+          {steps.map((one) => (
+            <li key={one.path} class={one.path === one.name ? "step" : "step inner"}>
+              <a href={links.to(job, one)} title={one.title} {...(one === step && { "aria-current": "step" as const })}>
+                <PhaseSign phase={one.phase} />
+                <span class="name">{one.title}</span>
+                <Duration of={one} />
+              </a>
+            </li>
+          ))}
+        </ul>
+      )}
+    </li>
+  );
+}

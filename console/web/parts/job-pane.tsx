@@ -1,0 +1,165 @@
+import { useLocation } from "preact-iso";
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { isUnconfirmed } from "#api/workflow-phases.ts";
+import { matrixValues } from "#sdk/workflows/failures.ts";
+import { useRovingFocus } from "../browser/roving-focus.ts";
+import type { JobNode } from "../model/job-tree.ts";
+import { objectPath, runPath } from "../model/paths.ts";
+import { numberIn, type RunLinks } from "../model/run-links.ts";
+import type { ShownStep } from "../model/steps.ts";
+import { rerunVerb } from "../model/verbs.ts";
+import { Actions } from "./actions.tsx";
+import { LogView } from "./log-view.tsx";
+import { Markdown } from "./markdown.tsx";
+import { Phase, PhaseSign } from "./phase.tsx";
+import { Duration } from "./time.tsx";
+import { Outputs } from "./values.tsx";
+
+interface Props {
+  readonly run: WorkflowRun;
+  readonly job: JobNode;
+  readonly step: ShownStep | undefined;
+  readonly summary: string | undefined;
+  /** Whether the steps or the called run may still be on their way. */
+  readonly isLoading: boolean;
+  readonly links: RunLinks;
+  readonly mayAct: boolean;
+  readonly onAction: () => void;
+}
+
+/** One job: the log of one of its steps, the instances of its matrix, or the jobs of the Workflow that it calls. */
+export function JobPane({ run, job, step, summary, isLoading, links, mayAct, onAction }: Props) {
+  const { namespace = "" } = run.metadata;
+  const { workflowRunName, outputs } = job.status;
+  const rerun = rerunVerb(run, job);
+  return (
+    <section class="job-pane" aria-label={`Job ${job.path}`}>
+      <header>
+        <h2>
+          {job.label}
+          {step !== undefined && ` › ${step.title}`}
+        </h2>
+        <Phase phase={(step ?? job.status).phase} />
+        {step?.exitCode !== undefined && step.exitCode !== 0 && <span class="dim">exit code {step.exitCode}</span>}
+        {(step ?? job.status).continued && <span class="dim">tolerated by continue-on-error</span>}
+        {step?.runName !== undefined && <a href={objectPath("runs", namespace, step.runName)}>view Run</a>}
+        {workflowRunName !== undefined && <a href={runPath(namespace, workflowRunName)}>{workflowRunName}</a>}
+        {job.kind !== "matrix" && <JobAttempts job={job} step={step} links={links} />}
+        {mayAct && <Actions run={run} verbs={rerun ? [rerun] : []} subject={job.label} onDone={onAction} />}
+      </header>
+      {job.children.length > 0 && <InnerJobs job={job} links={links} />}
+      {step !== undefined && <StepLog job={job} step={step} links={links} />}
+      {job.children.length === 0 && step === undefined && (
+        <p class="dim empty card">{isLoading ? "Loading…" : whyEmpty(job)}</p>
+      )}
+      {summary !== undefined && (
+        <section class="card" aria-label="Summary">
+          <h3>Summary</h3>
+          <Markdown text={summary} />
+        </section>
+      )}
+      <Outputs of={step === undefined ? outputs : step.outputs} />
+    </section>
+  );
+}
+
+function whyEmpty({ status, latest, needs = [], called }: JobNode): string {
+  const { phase, message, workflowRunName, startTime } = status;
+  if (status !== latest && startTime !== undefined) return "This attempt ran no steps, or its Runs have been deleted.";
+  if (called?.status?.message !== undefined) return called.status.message;
+  if (message !== undefined) return message;
+  if (workflowRunName !== undefined) return `The jobs of WorkflowRun ${workflowRunName} are not available.`;
+  if (phase === "Waiting" && needs.length > 0) return `This job starts after ${needs.join(", ")}.`;
+  return "No step of this job has started.";
+}
+
+interface Choice {
+  readonly number: number;
+  readonly phase: string;
+  readonly href: string;
+}
+
+function AttemptSwitcher({ label, choices, shown }: { label: string; choices: readonly Choice[]; shown: number }) {
+  const roving = useRovingFocus();
+  if (choices.length < 2) return null;
+  return (
+    <nav class="attempts" aria-label={`${label}s`} {...roving}>
+      <span class="dim">{label}</span>
+      {choices.map(({ number, phase, href }) => (
+        <a key={number} href={href} {...(number === shown && { "aria-current": "true" as const })}>
+          <PhaseSign phase={phase} /> {number}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
+function JobAttempts({ job, step, links }: Pick<Props, "job" | "step" | "links">) {
+  const { attempts = [], attempt = 1, phase } = job.latest;
+  // The step stays selected, unless it belongs to an Action, whose steps have other paths in an earlier attempt.
+  const kept = step?.path === step?.name ? step : undefined;
+  const choices = [...attempts, { number: attempt, phase }].map((one) => ({
+    ...one,
+    href: links.toAttempt(job, one.number, kept),
+  }));
+  return <AttemptSwitcher label="Attempt" choices={choices} shown={job.status.attempt ?? 1} />;
+}
+
+function StepLog({ job, step, links }: Pick<Props, "job" | "links"> & { readonly step: ShownStep }) {
+  const { query, route } = useLocation();
+  const { runName, phase, reason, message, attempt: last = 1 } = step;
+  if (runName === undefined || isUnconfirmed(step)) {
+    return <p class="dim empty card">{whyNoLog(step, job)}</p>;
+  }
+  const attempt = Math.min(numberIn(query.try) ?? last, last);
+  const choices = Array.from({ length: last }, (_, index) => ({
+    number: index + 1,
+    phase: index + 1 === last ? phase : "Failed",
+    href: links.toLog(job, step, undefined, index + 1),
+  }));
+  // The page moves on to the next running step, but not while the user is reading this log.
+  const pin = () => query.try === undefined && phase === "Running" && route(links.toLog(job, step), true);
+  return (
+    <>
+      <AttemptSwitcher label="Step attempt" choices={choices} shown={attempt} />
+      {message !== undefined && reason !== "ExitNonZero" && attempt === last && <p class="notice">{message}</p>}
+      <div onFocusIn={pin} onWheel={pin}>
+        <LogView
+          key={`${runName} ${attempt}`}
+          topic={{ namespace: job.owner.metadata.namespace ?? "", name: runName, attempt }}
+          line={numberIn(query.line)}
+          failed={phase === "Failed" || attempt < last}
+          onLine={(line) => route(links.toLog(job, step, line, attempt), true)}
+        />
+      </div>
+    </>
+  );
+}
+
+function whyNoLog({ phase, message, chart }: ShownStep, job: JobNode): string {
+  if (phase === "Suspended") return "This gate is waiting. Its form is at the top of the page.";
+  if (message !== undefined) return message;
+  if (phase === "Waiting") return job.status.message ?? "This step has not started.";
+  if (chart === "step-action") return "This step uses an Action. Select one of the Action's steps to see its log.";
+  return phase === "Running" ? "This step is starting." : "This step has no log.";
+}
+
+/** The instances of a matrix, or the jobs of a called Workflow. */
+function InnerJobs({ job, links }: Pick<Props, "job" | "links">) {
+  return (
+    <nav
+      class="inner-jobs"
+      aria-label={job.kind === "matrix" ? "Matrix instances" : "Called jobs"}
+      {...useRovingFocus()}
+    >
+      {job.children.map((child) => (
+        <a key={child.path} href={links.to(child)}>
+          <Phase phase={child.status.phase} />
+          <span class="name">{matrixValues(child.latest.matrix) || child.title}</span>
+          {child.title !== child.id && <small>{child.id}</small>}
+          <Duration of={child.status} />
+        </a>
+      ))}
+    </nav>
+  );
+}

@@ -1,0 +1,91 @@
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { annotations, labels } from "#api/labels.ts";
+import { lackOf } from "#sdk/workflows/tree-model.ts";
+import { listPath, objectPath, runPath, withQuery } from "../model/paths.ts";
+import { runOutcome } from "../model/phases.ts";
+import { valueText } from "../model/titles.ts";
+import { parentOf, verbsFor } from "../model/verbs.ts";
+import { Actions } from "./actions.tsx";
+import { Phase } from "./phase.tsx";
+import { Ago, Duration } from "./time.tsx";
+import { Why } from "./why.tsx";
+
+interface Props {
+  readonly run: WorkflowRun;
+  readonly inputs: Readonly<Record<string, unknown>>;
+  readonly mayAct: boolean;
+  /** Whether the page explains the run's state with a list of failures or gates. */
+  readonly isExplained: boolean;
+  readonly onAction: () => void;
+}
+
+/** The name, state and inputs of a WorkflowRun, and the actions that apply to the whole run. */
+export function RunHead({ run, inputs, mayAct, isExplained, onAction }: Props) {
+  const { metadata, spec, status } = run;
+  const { namespace = "", name } = metadata;
+  const lack = lackOf(run);
+  const actor = metadata.annotations?.[annotations.actor];
+  const parent = parentOf(run);
+  const phase = runOutcome(status);
+  return (
+    <header class="head run-head">
+      <div>
+        <h1>
+          {status?.displayName ?? name} {status?.displayName !== undefined && <small>{name}</small>}
+        </h1>
+        <p class="facts">
+          <Phase phase={phase} />
+          <Duration of={status} />
+          {status?.progress !== undefined && <span>{status.progress} jobs</span>}
+          {(status?.attempt ?? 1) > 1 && <span>attempt {status?.attempt}</span>}
+          {spec.workflowRef !== undefined && (
+            <span>
+              Workflow <a href={objectPath("workflows", namespace, spec.workflowRef.name)}>{spec.workflowRef.name}</a>
+            </span>
+          )}
+          {parent !== undefined && (
+            <span>
+              called by <a href={runPath(namespace, parent, metadata.labels?.[labels.job])}>{parent}</a>
+            </span>
+          )}
+          <span>
+            started <Ago time={status?.startTime ?? metadata.creationTimestamp} />
+          </span>
+          <a href={withQuery(listPath(namespace, "runs"), { q: name })}>view all Runs</a>
+          {actor !== undefined && <span>last action by {actor}</span>}
+        </p>
+        <Inputs inputs={inputs} />
+      </div>
+      {mayAct && <Actions run={run} verbs={verbsFor(run)} onDone={onAction} />}
+      {!isExplained && <Why of={{ ...status, phase }} />}
+      {parent !== undefined && status?.phase === "Failed" && (
+        <p class="notice">This run is a job of another run. To run it again, retry {parent}.</p>
+      )}
+      {lack !== undefined && <p class="notice">Waiting: {lack.message}</p>}
+    </header>
+  );
+}
+
+/** More inputs than this are folded, so that they do not push the failures down. */
+const maxUnfolded = 8;
+
+function Inputs({ inputs }: Pick<Props, "inputs">) {
+  const all = Object.entries(inputs).map(([name, value]) => [name, valueText(value)] as const);
+  if (all.length === 0) return null;
+  const list = (
+    <ul class="inputs" aria-label="Inputs">
+      {all.map(([name, value]) => (
+        <li key={name}>
+          <span class="dim">{name}</span> <code>{value || '""'}</code>
+        </li>
+      ))}
+    </ul>
+  );
+  if (all.length <= maxUnfolded && all.every(([, value]) => value.length <= 80)) return list;
+  return (
+    <details>
+      <summary>Inputs ({all.length})</summary>
+      {list}
+    </details>
+  );
+}

@@ -1,0 +1,83 @@
+import { useRovingFocus } from "../browser/roving-focus.ts";
+import type { Reports, StepLog } from "../live/reports.ts";
+import type { JobNode } from "../model/job-tree.ts";
+import type { RunLinks } from "../model/run-links.ts";
+import type { ShownStep } from "../model/steps.ts";
+import { Markdown } from "./markdown.tsx";
+
+export interface FinishedStep {
+  readonly job: JobNode;
+  readonly step: ShownStep;
+  readonly log: StepLog;
+}
+
+interface Props {
+  readonly steps: readonly FinishedStep[];
+  /** The number of steps at the start of `steps` whose logs are read. */
+  readonly limit: number;
+  readonly onReadAll: () => void;
+  readonly reports: Reports;
+  readonly links: RunLinks;
+}
+
+const levels = { error: "Error", warning: "Warning", notice: "Notice" } as const;
+
+/** The annotations and summaries of all finished steps. */
+export function StepReports({ steps, limit, onReadAll, reports, links }: Props) {
+  const roving = useRovingFocus();
+  const read = steps.slice(0, limit).map((one) => {
+    const { value: report, error } = reports(one.log) ?? {};
+    return { ...one, report, error, where: `${one.job.label} › ${one.step.title}` };
+  });
+  const annotations = Object.keys(levels).flatMap((level) =>
+    read.flatMap((one) =>
+      (one.report?.annotations ?? []).filter((each) => each.level === level).map((each) => ({ ...one, ...each })),
+    ),
+  );
+  const omitted = read.reduce((sum, { report }) => sum + (report?.omitted ?? 0), 0);
+  const unreadable = read.filter(({ error }) => error !== undefined);
+  const pending = read.filter(({ report, error }) => report === undefined && error === undefined).length;
+  return (
+    <>
+      {read.map(
+        ({ job, step, log, report, where }) =>
+          report?.summary !== undefined && (
+            <section key={log.runName} class="card" aria-label={`Summary of ${where}`}>
+              <h2>Summary</h2>
+              <h3>
+                <a href={links.to(job, step)}>{where}</a>
+              </h3>
+              <Markdown text={report.summary} />
+            </section>
+          ),
+      )}
+      {annotations.length > 0 && (
+        <section class="card annotations" aria-label="Annotations" {...roving}>
+          <h2>Annotations</h2>
+          {annotations.map(({ job, step, log, where, level, text, line }) => (
+            <a key={`${log.runName} ${line}`} class={level} href={links.toLog(job, step, line)}>
+              <b>{levels[level]}</b>
+              <code>{text}</code>
+              <span class="where">{where}</span>
+            </a>
+          ))}
+          {omitted > 0 && <p class="dim">The logs contain {omitted} more.</p>}
+        </section>
+      )}
+      {pending > 0 && <p class="dim">Reading annotations and summaries…</p>}
+      {unreadable.length > 0 && (
+        <p class="dim">
+          Annotations and summaries may be missing, because {unreadable.length} of the logs could not be read:{" "}
+          {unreadable[0]?.error}
+        </p>
+      )}
+      {steps.length > limit && (
+        <p>
+          <button type="button" onClick={onReadAll}>
+            Read annotations and summaries of the remaining steps ({steps.length - limit})
+          </button>
+        </p>
+      )}
+    </>
+  );
+}
