@@ -7,28 +7,22 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
-import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { New } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { ci, deploy, job } from "#test/console/sample-workflows.ts";
 import { ConsoleWorld } from "#test/console/world.ts";
 import { namespace } from "#test/integration/support/cluster.ts";
 
 const directory = fileURLToPath(new URL("../docs/console", import.meta.url));
 
-const job = (needs: readonly string[], ...steps: StepSpec[]): JobSpec => ({
-  "runs-on": "bash",
-  ...(needs.length > 0 && { needs: [...needs] }),
-  steps,
-});
-
 const release: New<Workflow> = {
   metadata: { name: "release", namespace },
   spec: {
     inputs: {
-      version: { required: true, description: "What is released" },
-      channel: { type: "choice", options: ["stable", "beta"], default: "beta", description: "Who gets it" },
-      "dry-run": { type: "boolean", default: true, description: "Only tell what would be done" },
+      version: { required: true, description: "The version to release" },
+      channel: { type: "choice", options: ["stable", "beta"], default: "beta", description: "The release channel" },
+      "dry-run": { type: "boolean", default: true, description: "Print the changes without applying them" },
     },
     jobs: {
       build: job([], {
@@ -44,8 +38,8 @@ const release: New<Workflow> = {
         {
           name: "approve",
           suspend: {
-            message: "Where is it to go?",
-            outputs: { environment: { default: "staging", options: ["staging", "production"] } },
+            message: "Which environment do you want to deploy to?",
+            outputs: { environment: { options: ["staging", "production"] } },
           },
         },
         { name: "publish", run: "echo published" },
@@ -66,6 +60,12 @@ interface Shown {
 const shownInPage = `(async () => {
   for (const input of document.querySelectorAll("input")) input.setAttribute("value", input.value);
   for (const option of document.querySelectorAll("option")) option.toggleAttribute("selected", option.selected);
+  // A picture cannot store a scroll position, so the content moves instead.
+  for (const log of document.querySelectorAll(".lines")) {
+    const { scrollTop } = log;
+    log.style.overflow = "hidden";
+    log.lastElementChild.style.translate = "0 -" + scrollTop + "px";
+  }
   const blocks = [...document.querySelectorAll("main > *")];
   return {
     styles: await (await fetch(document.querySelector("link[rel=stylesheet]").href)).text(),
@@ -91,19 +91,33 @@ async function picture(page: Page, name: string): Promise<void> {
 
 await mkdir(directory, { recursive: true });
 const world = await ConsoleWorld.start();
-await world.cluster.create(workflows, release);
-const run = { workflowRef: { name: "release" }, inputs: { version: "1.20" } };
-await world.cluster.create(workflowRuns, { metadata: { name: "release-1", namespace }, spec: run });
-const page = await world.open("/ns/default/workflowruns/release-1", { viewport: { width: 1180, height: 900 } });
-await page.getByRole("form", { name: "Gate approve" }).waitFor();
-await picture(page, "gate");
-await page.getByRole("link", { name: /^Succeeded build/ }).click();
-await page.getByRole("log").getByText("compiling web").waitFor();
+for (const workflow of [release, deploy, ci]) await world.cluster.create(workflows, workflow);
+const start = (workflow: string, inputs: Record<string, string>) =>
+  world.cluster.create(workflowRuns, {
+    metadata: { name: `${workflow}-1`, namespace },
+    spec: { workflowRef: { name: workflow }, inputs },
+  });
+await start("ci", { branch: "main" });
+await world.cluster.workflowFinished("ci-1");
+await start("release", { version: "1.20" });
+
+const page = await world.open("/ns/default/workflowruns/ci-1", { viewport: { width: 1180, height: 720 } });
+const visit = (path: string) => page.goto(new URL(`/ns/default/${path}`, page.url()).href);
+await page.getByRole("cell", { name: "96 kB" }).waitFor();
+await page.getByText("Reading annotations").waitFor({ state: "detached" });
+await picture(page, "overview");
+await page.getByRole("region", { name: "Failures" }).getByText("expected the total").click();
+await page.locator(".line.current").waitFor();
 await picture(page, "run");
-await page.goto(new URL("/ns/default/workflowruns/release-1/publish?show=job+publish", page.url()).href);
-await page.getByRole("region", { name: "Statechart" }).getByRole("table").waitFor();
+await visit("workflowruns/release-1/build");
+await page.getByRole("region", { name: /^Gate/ }).getByRole("button", { name: "Resume" }).waitFor();
+await page.getByRole("log").getByText("compiling web").waitFor();
+await picture(page, "gate");
+await visit("workflowruns/release-1/build?show=workflow+run");
+await page.getByRole("region", { name: "Statechart" }).locator("svg").first().waitFor();
+await page.getByRole("log").getByText("compiling web").waitFor();
 await picture(page, "statechart");
-await page.goto(new URL("/ns/default/workflows/release", page.url()).href);
+await visit("workflows/release");
 await page.getByRole("button", { name: "Run release" }).waitFor();
 await picture(page, "start");
 await world.stop();
