@@ -222,6 +222,11 @@ const changes: Record<string, { edits: Edit[]; headings: string[]; shows: string
     headings: ["Changed value `initial snapshot`"],
     shows: ["Before the first event", "| state | `Off` | `On` |"],
   },
+  "the ID of the machine": {
+    edits: [['id: "light"', 'id: "lamp"']],
+    headings: ["Changed statechart `light`"],
+    shows: ["| id | `light` | `lamp` |"],
+  },
   "a description": {
     edits: [["It falls.", "It is dropped."]],
     headings: [],

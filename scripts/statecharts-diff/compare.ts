@@ -62,6 +62,7 @@ function compareStatechart(before: Statechart, after: Statechart): ChartDiff {
   const { name } = after;
   const pairs = pairTransitions(before.transitions, after.transitions);
   const chartFields = ({ model }: Statechart) => ({
+    id: [model.name],
     "initial state": [model.initial],
     description: [model.description],
   });
