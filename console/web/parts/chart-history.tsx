@@ -23,13 +23,18 @@ export function ChartHistory({ steps, dropped, selected, onSelect }: Props) {
           )}
           <button type="button" aria-pressed={selected.includes(step)} onClick={() => onSelect(step)}>
             {step.time === undefined ? <small>time unknown</small> : <At time={step.time} />} <strong>{step.to}</strong>{" "}
-            <small>{causeOf(step)}</small>{" "}
-            <span class="dim">{step.durationMs !== undefined && `for ${span(step.durationMs)}`}</span>
+            <small>{causeOf(step)}</small> <span class="dim">{durationOf(step)}</span>
           </button>
         </li>
       ))}
     </ol>
   );
+}
+
+function durationOf({ index, durationMs }: HistoryStep): string {
+  if (durationMs === undefined) return "";
+  // Kubernetes stores the creation time in whole seconds, so milliseconds would be misleading.
+  return index === 0 && durationMs < 1000 ? "for <1s" : `for ${span(durationMs)}`;
 }
 
 function causeOf({ index, from, event, writer }: HistoryStep): string {

@@ -15,8 +15,6 @@ export interface ChartProps {
   readonly state: string;
   /** The recorded history. Jobs and steps have none. */
   readonly timeline?: Timeline | undefined;
-  readonly of?: string;
-  readonly reason?: string | undefined;
 }
 
 const writerNames: Readonly<Record<Writer, string>> = {
