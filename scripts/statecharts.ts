@@ -149,7 +149,7 @@ const families: Readonly<Record<string, string>> = {
 };
 
 /** Statecharts that are small enough for the generated paths to cover them completely. */
-const withoutTable: ReadonlySet<string> = new Set(["step-gate", "workflow-action"]);
+const withoutTable: ReadonlySet<string> = new Set(["session-operation", "step-gate", "workflow-action"]);
 
 /** Where a chart is tested, from the root of the repository. */
 export function testsOf({ name, persistence }: Lifecycle): readonly (readonly [path: string, what: string])[] {
@@ -180,9 +180,7 @@ export function testsOf({ name, persistence }: Lifecycle): readonly (readonly [p
           ],
         ] as const)
       : []),
-    ...(persistence === undefined
-      ? ([["test/model/restart.test.ts", "simulates a crash at every step"]] as const)
-      : []),
+    ...(name === "attempt" ? ([["test/model/restart.test.ts", "simulates a crash at every step"]] as const) : []),
   ];
 }
 
