@@ -10,6 +10,7 @@ import { httpTransport } from "#kube/http-transport.ts";
 import { silentLogger } from "#kube/silent-logger.ts";
 import { systemClock, systemRandom } from "#kube/system.ts";
 import { namespace, workflowRun } from "#test/integration/support/cluster.ts";
+import { krtHere } from "#test/integration/support/krt-in-process.ts";
 import { proxyTo } from "./proxy.ts";
 import { ci, deploy, expression, job } from "./sample-workflows.ts";
 import { ConsoleWorld } from "./world.ts";
@@ -84,12 +85,25 @@ describe("a run with 35 jobs, a matrix, a called Workflow and two failures", () 
     },
   );
 
+  test("krt ends its summary with the same errors", async () => {
+    const { out } = await krtHere(world.cluster.cluster.kubeconfig, ["workflow", "watch", "ci-1"]);
+    expect(out.split("\n\n").at(-1)?.split("\n")).toEqual(
+      expect.arrayContaining([
+        `test.23/unit (os: windows, node: 22, shard: 4) failed: ${testError}`,
+        `staging/migrate/apply failed: ${migrationError}`,
+      ]),
+    );
+    expect(out).not.toContain("PASS");
+  });
+
   test("the overview has the run-name, the inputs with their defaults, annotations and summaries", async () => {
     const page = await open("ci-1");
     await page.getByRole("heading", { name: "Test main ci-1" }).waitFor();
     const inputs = page.getByRole("list", { name: "Inputs" }).getByRole("listitem");
     await eventually(() => inputs.allInnerTexts()).toEqual(["coverage false", "branch main"]);
     await region(page, "Summary of build › Compile main").getByRole("cell", { name: "96 kB" }).waitFor();
+    // The link is in a separate paragraph only if the log has kept the blank line after the table.
+    await page.locator(".markdown > p").getByRole("link", { name: "size budget" }).waitFor();
     await region(page, "Annotations").getByText("src/db.ts:7: connect() is deprecated").click();
     await page.getByRole("heading", { name: "build › Compile main" }).waitFor();
   });
