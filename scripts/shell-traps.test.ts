@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 
 test("what a shell script removes at its end is settled when the trap is set", () => {
   // Expanded later, a variable can be that of the function which runs at that moment: an interrupted build once removed its checkout.
-  const files = execFileSync("git", ["ls-files", "*.sh", ".ci/run"], { encoding: "utf8" }).trim().split("\n");
+  const files = execFileSync("git", ["ls-files", "*.sh", ".ci/run", ".ci/full"], { encoding: "utf8" }).trim().split("\n");
   const late = files.flatMap((file) =>
     readFileSync(file, "utf8")
       .split("\n")

@@ -1,0 +1,123 @@
+# shellcheck shell=bash
+# The functions that .ci/run and .ci/full share.
+set -uo pipefail
+cd "$(dirname "$0")/.."
+export PATH="$PWD/node_modules/.bin:$PATH"
+
+passed=0
+failed=0
+skipped=0
+# Failures are repeated at the end, because the original output may be thousands of lines further up.
+failures=$(mktemp)
+
+# check NAME COMMAND...: one check that passes or fails as a whole.
+check() {
+  local name=$1
+  shift
+  echo "== $name"
+  if "$@"; then
+    passed=$((passed + 1))
+  else
+    failed=$((failed + 1))
+    echo "FAILED: $name" | tee -a "$failures"
+  fi
+}
+
+# skippable NAME COMMAND...: a check that exits with 77 if it cannot run here.
+skippable() {
+  echo "== $1"
+  "${@:2}"
+  case $? in
+    0) passed=$((passed + 1)) ;;
+    77) skipped=$((skipped + 1)); echo "SKIPPED: $1" | tee -a "$failures" ;;
+    *) failed=$((failed + 1)); echo "FAILED: $1" | tee -a "$failures" ;;
+  esac
+}
+
+# beside NAME COMMAND...: runs a check in the background, on a core that the later checks leave free. `gather` counts the
+# results.
+declare -A besides
+beside() {
+  "${@:2}" >"$reports/$1.log" 2>&1 &
+  besides[$1]=$!
+}
+gather() {
+  local name
+  for name in "${!besides[@]}"; do
+    check "$name" wait "${besides[$name]}"
+    cat "$reports/$name.log"
+  done
+  besides=()
+}
+
+# Programs that Run scripts and Git sources need. Most machines already have them.
+need() {
+  command -v "$1" >/dev/null && return
+  apt-get update -qq && apt-get install -y --no-install-recommends "$2"
+}
+
+# Building the test cluster's programs takes several minutes on a fresh machine, so it runs in parallel with the other checks.
+programs_log=$(mktemp)
+start_programs() {
+  set -m # a process group of its own, so that its compilers can be ended with it
+  test/cluster/build.sh ${KUBECONFIG:+kubectl helm versitygw} >"$programs_log" 2>&1 &
+  programs=$!
+  set +m
+}
+wait_for_programs() {
+  wait "$programs" || { tail -n 40 "$programs_log"; return 1; }
+}
+
+# Whatever happens, no cluster outlives the checks.
+finish() {
+  [ -z "${programs:-}" ] || kill -- "-$programs" 2>/dev/null
+  npm run -s cluster:down >/dev/null 2>&1
+  rm -rf "$programs_log" "$reports"
+}
+
+# The reports of all suites, used to measure specification coverage.
+reports=$(mktemp -d)
+
+# reported NAME COMMAND...: a vitest run that writes its report.
+reported() {
+  "${@:2}" --reporter=default --reporter=json --outputFile.json="$reports/${1//[^a-z]/-}.json"
+}
+
+# suite NAME COMMAND...: runs vitest and counts each test individually.
+suite() {
+  echo "== $1"
+  reported "$@"
+  count "$1" $?
+}
+
+# count NAME CODE: counts the tests of a run that exited with CODE.
+count() {
+  local name=$1 code=$2 report="$reports/${1//[^a-z]/-}.json" counts
+  if counts=$(node scripts/ci/count.ts "$report" "$code" 2>>"$failures"); then
+    read -r ok bad <<<"$counts"
+    passed=$((passed + ok))
+    failed=$((failed + bad))
+  else
+    failed=$((failed + 1))
+    echo "FAILED: $name wrote no report" | tee -a "$failures"
+  fi
+}
+
+# Installs the system packages and the npm packages that the checks need.
+install_packages() {
+  check "system packages" eval 'need python3 python3 && need git git && need openssl openssl && need jq jq && need curl curl &&
+    PATH=$PATH:/usr/sbin need nginx nginx-light'
+  check "npm ci" npm ci
+  trap finish EXIT
+}
+
+# Stops the test cluster, prints the totals, and fails if any check failed.
+summarize() {
+  check "the test cluster leaves nothing behind" npm run -s cluster:down
+  trap - EXIT
+  rm -rf "$programs_log" "$reports"
+  cat "$failures"
+  rm -f "$failures"
+  echo "$passed passed, $failed failed, $skipped skipped"
+  [ "$failed" -eq 0 ]
+}
